@@ -12,9 +12,10 @@ import (
 )
 
 // This file lets the next version of a program reuse the compiled code of the previous one. A core
-// is a module that several versions share. Each version adds a small module, the rest, with the
-// functions that differ. Each version also has its own directory, with a hard link to the core, so
-// the directory of any version can be deleted.
+// is a module that several versions share. It has code for the functions that runs have used, and
+// stubs for the others. Each version adds a small module, the rest, with the functions that differ.
+// Each version also has its own directory, with a hard link to the core, so the directory of any
+// version can be deleted.
 
 // DropCore makes Module return no more cores, which run about 15 % slower than other code.
 func (c *Cache) DropCore() { c.noCore = true }
@@ -23,17 +24,17 @@ func (c *Cache) DropCore() { c.noCore = true }
 // using that core, because they would inherit its damaged code.
 func (c *Cache) DeleteCore() {
 	c.DropCore()
-	_ = os.Remove(coreFile(filepath.Dir(c.code)))
+	_ = os.Remove(coreFile(filepath.Dir(c.codeFile)))
 }
 
 // fromCore returns a core and the rest for this version. rest is nil if no core fits. It prefers
 // the core of this version or of the latest one, because wazero has compiled that already.
 // Otherwise, it makes a new one.
 func (c *Cache) fromCore() (module, rest []byte) {
-	if len(c.used) == 0 || c.list == "" || c.noCore {
+	if len(c.used) == 0 || c.listFile == "" || c.noCore {
 		return nil, nil
 	}
-	own, latest := filepath.Dir(c.code), c.list+"-latest"
+	own, latest := filepath.Dir(c.codeFile), c.listFile+"-latest"
 	writable := atomicfile.Try(own) == nil
 	module, rest = c.coreIn(own, writable)
 	if previous, err := os.ReadFile(latest); err == nil && rest == nil && writable {
@@ -57,6 +58,7 @@ func coreFile(dir string) string { return filepath.Join(dir, fmt.Sprint("core-",
 // needed many functions that the core lacks.
 func (c *Cache) coreIn(dir string, replaceable bool) (module, rest []byte) {
 	var core sharedCore
+	// c.read sets c.basis, on which c.Stale depends.
 	if gob.NewDecoder(bytes.NewReader(c.read(coreFile(dir)))).Decode(&core) != nil || c.Stale() && replaceable {
 		return nil, nil
 	}
@@ -78,9 +80,10 @@ func (c *Cache) makeCore(dir string) (module, rest []byte) {
 	return core.Module, rest
 }
 
-// linkCore links a core and its compiled code into another directory. wazero does not tell the name of
-// that code, so linkCore takes the oldest file that is newer and larger than the core. A wrong guess
-// only costs time, because wazero names its files after a checksum of the module.
+// linkCore links a core and its compiled code into another directory. wazero does not tell the name
+// of that code, so linkCore takes the oldest file that is newer and larger than the core: wazero
+// writes the code right after the core is saved, and machine code is larger. A wrong guess only
+// costs time, because wazero names its files after a checksum of the module.
 func linkCore(from, to string) {
 	core, err := os.Stat(coreFile(from))
 	if err != nil {

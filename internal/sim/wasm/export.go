@@ -47,7 +47,7 @@ func (m *Module) moreExports(section []byte) (w writer) {
 		count++
 	}
 	// Functions are compiled on demand only for supported versions of Go.
-	if m.known {
+	if m.supported {
 		add(tableName, kindTable, 0)
 	}
 	add(goabi.ResumeLoop, kindFunction, m.index(goabi.ResumeLoop))

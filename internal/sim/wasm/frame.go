@@ -19,10 +19,10 @@ func (f *funcRewriter) rebaseFrame(base int) bool {
 	}
 	size := -first.end() // the stack grows downwards
 	// Between segments, the stack pointer must be at the bottom of the frame.
-	unbalanced := func(sp int) bool { return sp != returnAddress }
+	unbalanced := func(sp int) bool { return sp != returnAddressSize }
 	all, highest := slices.Clone(f.segments), 0
 	for s := range all {
-		r := frameRebaser{Module: f.Module, base: base, sp: returnAddress}
+		r := frameRebaser{Module: f.Module, base: base, sp: returnAddressSize}
 		if s == 0 {
 			r.sp += size
 		}
@@ -32,10 +32,12 @@ func (f *funcRewriter) rebaseFrame(base int) bool {
 		all[s].code, highest = r.out, max(highest, r.highest)
 	}
 	f.segments, f.base, f.highest = all, base, highest
-	// Write: base = SP - (localPC < start of segment 1 ? size + returnAddress : returnAddress).
+	// Write this code. Only a new call, which enters the first segment, has no frame yet.
+	//
+	//	base = SP - (localPC < start of segment 1 ? size + returnAddressSize : returnAddressSize)
 	f.op(opGlobalGet, globalSP)
-	f.constant(size + returnAddress) // in the first segment
-	f.constant(returnAddress)        // in the others
+	f.constant(size + returnAddressSize) // in the first segment
+	f.constant(returnAddressSize)        // in the others
 	f.op(opGet, localPC)
 	f.constant(all[1].pc)
 	f.op(opLess, opSelect, opSub)
@@ -111,7 +113,8 @@ func (r *frameRebaser) end() int {
 	return r.exits[len(r.exits)-1]
 }
 
-// written takes the bytes out of r.w, and returns them as one instruction.
+// written takes the bytes out of r.w, and returns them as one instruction. To save allocations,
+// instructions share a buffer: r.w continues after these bytes, until little room is left.
 func (r *frameRebaser) written(op byte) instruction {
 	i := instruction{op: op, raw: r.w}
 	r.w = r.w[len(r.w):]
@@ -138,7 +141,7 @@ func variableOffset(code []instruction) (offset, n int) {
 	case len(code) < 4 || code[0].op != opExtend:
 	case code[1].op == opWrap:
 		return 0, 2
-	case code[1].op == opConst64 && code[2].op == opAdd64 && code[3].op == opWrap && code[1].arg>>30 == 0:
+	case code[1].op == opConst64 && code[2].op == opAdd64 && code[3].op == opWrap && code[1].arg>>30 == 0: // from 0 to 1 GiB
 		return code[1].arg, 4
 	}
 	return 0, 0
@@ -203,12 +206,16 @@ func (r *frameRebaser) step(i instruction, next []instruction) int {
 		if !reloadsSP {
 			return 0
 		}
-		if i.op == opCallIndirect || r.types[i.arg] == ordinary { // the callee removes its return address
-			r.sp += returnAddress
+		if i.op == opCallIndirect || r.types[i.arg] == goSignature { // the callee removes its return address
+			r.sp += returnAddressSize
 		}
 		used += 2 // drop the reload
-	case i.is(opSet, localSP), i.is(opTee, localSP), i.is(opGlobalSet, globalSP), !r.follow(i):
+	case i.is(opSet, localSP), i.is(opTee, localSP), i.is(opGlobalSet, globalSP):
 		return 0
+	default:
+		if !r.follow(i) {
+			return 0
+		}
 	}
 	r.out = append(r.out, i)
 	if leaves > 0 {
@@ -226,7 +233,7 @@ func (r *frameRebaser) follow(i instruction) bool {
 		r.blocks = append(r.blocks, r.sp)
 		return i.arg == void && !r.dead
 	case opEnd:
-		before := r.blocks[len(r.blocks)-1] // cut has matched each end with a block
+		before := r.blocks[len(r.blocks)-1] // dispatch.cut has matched each end with a block
 		if !r.dead && r.sp != before {
 			return false
 		}

@@ -8,7 +8,7 @@ import "slices"
 // nilCheck is the code that follows the test of a pointer.
 var nilCheck = []instruction{
 	{op: opIf, arg: void},
-	{op: opGet, arg: localSP}, {op: opConst, arg: returnAddress}, {op: opSub}, {op: opTee, arg: localSP}, {op: opGlobalSet},
+	{op: opGet, arg: localSP}, {op: opConst, arg: returnAddressSize}, {op: opSub}, {op: opTee, arg: localSP}, {op: opGlobalSet},
 	{op: opGet, arg: localSP}, {op: opConst64}, {op: opStore64},
 	{op: opConst}, {op: opCall}, {op: opGlobalGet}, {op: opSet, arg: localSP}, {op: opUnwindIf},
 	{op: opEnd},
@@ -54,7 +54,7 @@ func (f *funcRewriter) panicIf(i instruction) {
 
 // sharedPanic writes the call of sigpanic.
 func (f *funcRewriter) sharedPanic() {
-	f.op(opGlobalGet, globalSP, opConst, returnAddress, opSub, opTee, localSP, opGlobalSet, globalSP, opGet, localSP)
+	f.op(opGlobalGet, globalSP, opConst, returnAddressSize, opSub, opTee, localSP, opGlobalSet, globalSP, opGet, localSP)
 	f.with(opGet, f.panicsAt)
 	f.op(opStore64, 3, 0, opConst, 0)
 	f.with(opCall, f.sigpanic)

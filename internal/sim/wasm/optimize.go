@@ -4,8 +4,8 @@ import "slices"
 
 // Go's compiler turns a function into a row of segments in one loop. Each jump stores its target in
 // localPC, and returns to the head of that loop, where a table leads to the segment. So wazero must
-// assume that any segment can follow any other, and moves all variables at each jump. optimize restores
-// direct jumps and real loops, and runs the other passes.
+// assume that any segment can follow any other, and its machine code moves all variables at each
+// jump. optimize restores direct jumps and real loops, and runs the other passes.
 
 // segment is a part of a function that jumps enter only at its beginning.
 type segment struct {
@@ -54,11 +54,13 @@ func (m *Module) optimize(body []byte) []byte {
 	}
 	base := f.variable(i32)
 	f.writer = make(writer, 0, len(body))
+	// Declare the variables: the original groups, and a group of one for each that was added.
 	f.number(groups + len(f.added))
 	f.op(locals...)
 	for _, t := range f.added {
 		f.op(1, t)
 	}
+	// rebaseFrame writes the code that sets base. Without base, the function needs localSP.
 	if !f.rebaseFrame(base) {
 		f.op(opGlobalGet, globalSP, opSet, localSP)
 	}
@@ -96,7 +98,9 @@ const noBlock = -1
 
 // readDispatch returns the code after the dispatch, or nil if the function begins in another way.
 // A dispatch loads the stack pointer, opens up to two outer blocks and then one for each segment,
-// and branches on localPC with a table.
+// and branches on localPC with a table. With two segments:
+//
+//	block (unwind) { loop (jumps) { block { block { br_table } segment 0 } segment 1 } }
 func readDispatch(code []instruction) (d dispatch, rest []instruction) {
 	if len(code) < 2 || !code[0].is(opGlobalGet, globalSP) || !code[1].is(opSet, localSP) {
 		return d, nil
@@ -115,7 +119,7 @@ func readDispatch(code []instruction) (d dispatch, rest []instruction) {
 	segments := 0
 	for range r.count() + 1 {
 		s := r.number()
-		if s != segments && s != segments-1 { // each segment must have a range of values
+		if s != segments && s != segments-1 { // the table must count up in steps of 0 or 1
 			return d, nil
 		}
 		d.table, segments = append(d.table, s), s+1
@@ -187,7 +191,7 @@ func (d dispatch) cut(code []instruction, following int) (out, rest []instructio
 			depth--
 		case i.op == opEnd:
 			depth--
-		case i.op >= opBlock && i.op <= opIf:
+		case i.op == opBlock, i.op == opLoop, i.op == opIf:
 			depth++
 		case i.op == opBrTable:
 			return nil, nil, false

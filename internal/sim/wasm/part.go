@@ -12,18 +12,19 @@ import (
 // function table.
 
 // Part returns the name of function n, and a module that puts it into the table of a process. The
-// module imports that table, the memory, and the global variables from the result of With.
+// module imports that table, the memory, and the global variables from the main module, which
+// Module.With returns.
 func (m *Module) Part(n int) (name string, module []byte, err error) {
-	if !m.known || n >= len(m.bodies) || !m.canBePart(m.bodies[n]) {
+	if !m.supported || n >= len(m.bodies) || !m.canBePart(m.bodies[n]) {
 		return "", nil, fmt.Errorf("the program has no function %d that can be compiled alone", n)
 	}
 	return m.names[n], m.part([]int{n}, nil, nil), nil
 }
 
 // part returns a module with the given functions, which must have the usual signature of Go
-// functions. start and pool are set only for the module that completes a core, a main module that
-// versions of a program share. That module also writes pool, the addresses for this version, into
-// the memory, and runs the code in start.
+// functions. start and pool are set only for the part that completes a core; see core.go. Such a
+// part writes pool, the addresses of this version's data and code, into the memory, and runs the
+// code in start.
 func (m *Module) part(functions []int, start, pool []byte) []byte {
 	var types, declared, elements, code, names writer
 	completesCore := start != nil
@@ -35,12 +36,12 @@ func (m *Module) part(functions []int, start, pool []byte) []byte {
 	}
 	declared.number(count)
 	code.number(count)
-	needed := []int{ordinary} // the signatures that the part uses
+	needed := []int{goSignature} // the signatures that the part uses
 	for i, n := range functions {
-		declared.op(ordinary)
+		declared.op(0) // the index of goSignature in needed
 		code.sized(m.withIndirectCalls(m.optimize(m.bodies[n]), &needed))
 		elements.segment(goabi.FirstEntry + n)
-		elements.with(1, i) // one function
+		elements.with(1, i) // a list of one function, with the index i
 		names.number(i)
 		names.sized([]byte(m.names[n]))
 	}
@@ -71,8 +72,8 @@ func (m *Module) part(functions []int, start, pool []byte) []byte {
 		data.sized(pool)
 		w.section(dataSection, data)
 	}
-	custom := writer("\x04name")
-	custom.section(1, names) // of functions
+	custom := writer("\x04name") // the section's name, after its length
+	custom.section(1, names)     // of functions
 	w.section(customSection, custom)
 	return w
 }
@@ -92,7 +93,7 @@ func partImports() (w writer) {
 		w.op(kind...)
 	}
 	w.number(2 + goabi.Globals)
-	add(tableName, kindTable, funcref, 0, 0)
+	add(tableName, kindTable, funcref, 0, 0) // no maximum size, and a minimum of 0
 	add("memory", kindMemory, 0, 0)
 	for i, t := range []byte(goabi.GlobalTypes) {
 		add(GlobalName(i), kindGlobal, t, mutable)
@@ -107,7 +108,7 @@ func (m *Module) withIndirectCalls(body []byte, needed *[]int) writer {
 	r.locals()
 	w := writer(slices.Clone(r.since(body)))
 	for _, i := range m.instructions(r) {
-		t := i.arg
+		t := i.arg // a signature for opCallIndirect, but a function for opCall
 		switch {
 		case i.op == opCall:
 			w.constant(goabi.FirstEntry + i.arg - len(m.imports))

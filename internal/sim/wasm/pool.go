@@ -11,8 +11,8 @@ import (
 // versions, so its functions read them from a table in memory, the pool. Each function has a slot
 // in the pool for each address in its code, and then one for its own address.
 const (
-	// The pool takes the place of the marks, the bytes with which other modules record that a
-	// function has run.
+	// The pool takes the place of the marks, the bytes with which a module that is not a core
+	// records that a function has run.
 	poolBegin = firstMark
 	slot      = 4 // bytes
 )
@@ -33,18 +33,18 @@ const resumePointMask = 1<<goabi.PlaceBits - 1
 // entry returns the address of function n, as Go's runtime knows it.
 func entry(n int) int { return (goabi.FirstEntry + n) << goabi.PlaceBits }
 
-// returnsTo reports whether an instruction is an address in function n.
-func returnsTo(n int, i instruction) bool {
+// isAddressIn reports whether an instruction is an address in function n.
+func isAddressIn(n int, i instruction) bool {
 	return i.op == opConst64 && i.arg&^resumePointMask == entry(n)
 }
 
 // mayMove reports whether an instruction of function n looks like the address of data or of a
 // function. A mistake only costs time, because each version fills the pool with its own values.
 // A constant after opExtend stays in the code: it is an offset, and optimize needs its value.
-func (m *Module) mayMove(n int, before byte, i instruction) bool {
-	wideConstant := i.op == opConst64 && before != opExtend
+func (m *Module) mayMove(n int, previousOp byte, i instruction) bool {
+	wideConstant := i.op == opConst64 && previousOp != opExtend
 	constantInStart := i.op == opConst && m.names[n] == goabi.Start
-	isData := i.arg < entry(0)
+	isData := i.arg < entry(0) // the addresses of functions begin there
 	isEntry := i.arg < 1<<32 && i.arg&resumePointMask == 0
 	lowest := min(1<<16, goabi.UnusedPerFunction*len(m.bodies)) // a small program has its first data below 64 KiB
 	return (wideConstant || constantInStart) && i.arg >= lowest && (isData || isEntry)
@@ -72,7 +72,7 @@ func (m *Module) fingerprint(n int, coreIndex []int) (o funcFingerprint) {
 		i := instruction{op: r.byte()}
 		i.arg = r.argument(i.op)
 		switch callee := i.arg - len(m.imports); {
-		case returnsTo(n, i):
+		case isAddressIn(n, i):
 			w.with(opJump, i.arg&resumePointMask)
 		case m.mayMove(n, before, i):
 			if !slices.Contains(o.addresses, i.arg) {
@@ -93,7 +93,7 @@ func (m *Module) fingerprint(n int, coreIndex []int) (o funcFingerprint) {
 }
 
 // pooled returns function n, which reads its addresses from the slots at pool. It returns nil if the
-// function has an unknown instruction.
+// function has an unknown instruction, or an address that is not in addresses.
 func (m *Module) pooled(n int, addresses []int, pool int) []byte {
 	r := &reader{rest: m.optimize(m.bodies[n])}
 	locals, groups, variables := r.locals()
@@ -101,26 +101,28 @@ func (m *Module) pooled(n int, addresses []int, pool int) []byte {
 	if r.failed {
 		return nil
 	}
-	// The function gets two more variables: zero is always 0, and self has its address.
+	// The function gets two more variables: zero is always 0, and self has its address. wazero
+	// remembers the bounds that it has checked for a variable, so slots are read at offsets from
+	// zero.
 	zero := m.signatures[m.types[len(m.imports)+n]].params + variables
 	self := zero + 1
 	var w writer
 	readSlot := func(i int) {
 		w.with(opGet, zero)
-		w.op(opLoadHalf64, 2)
+		w.op(opLoadHalf64, 2) // aligned to 2^2 bytes
 		w.number(pool + slot*i)
 	}
 	w.number(groups + 2)
 	w.op(locals...)
 	w.op(1, i32, 1, i64) // declares zero and self
-	if len(addresses) > 0 || slices.ContainsFunc(code, func(i instruction) bool { return returnsTo(n, i) }) {
+	if len(addresses) > 0 || slices.ContainsFunc(code, func(i instruction) bool { return isAddressIn(n, i) }) {
 		readSlot(len(addresses)) // the last slot, so wazero checks no bounds for the others
 		w.with(opSet, self)
 	}
 	for k, i := range code {
 		before := code[max(k-1, 0)].op
 		switch {
-		case returnsTo(n, i):
+		case isAddressIn(n, i):
 			w.with(opGet, self)
 			w.signed(opConst64, i.arg&resumePointMask)
 			w.op(opAdd64)
@@ -160,6 +162,6 @@ func pooledStub(load, pool int) []byte {
 	w.op(opSub)
 	w.constant(-1) // LoadSize
 	w.with(opCall, load)
-	w.op(opDrop, opGet, index, opCallIndirect, ordinary, 0, opEnd)
+	w.op(opDrop, opGet, index, opCallIndirect, goSignature, 0, opEnd)
 	return w
 }

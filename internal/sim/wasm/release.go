@@ -9,9 +9,9 @@ import (
 // producersName is the name of the custom section with the release of Go.
 const producersName = "producers"
 
-// release reads the release of Go, such as "go1.25.0", from the beginning of the section
+// goVersion reads the release of Go, such as "go1.25.0", from the beginning of the section
 // "producers".
-func (r *reader) release() string {
+func (r *reader) goVersion() string {
 	r.number() // of fields
 	r.sized()  // "language"
 	r.number() // of languages
@@ -47,7 +47,7 @@ func releaseIn(file string) string {
 		}
 		at += int64(n-len(r.rest)) + int64(size)
 		if id == customSection && string(r.sized()) == producersName {
-			return r.release()
+			return r.goVersion()
 		}
 	}
 }
