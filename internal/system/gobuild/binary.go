@@ -27,7 +27,7 @@ type Binary struct {
 	Program string // the import path of its main package
 
 	file string
-	info *debug.BuildInfo // nil if it is unknown
+	info *debug.BuildInfo // nil if it is unknown, which only Self allows
 }
 
 // ReadBinary returns nil if a file is not a program in Go.
@@ -92,8 +92,8 @@ func (b *Binary) lines() *gosym.Table {
 		return nil
 	}
 	program, _ := os.ReadFile(b.file) // callers can do without the table
-	for lines := range lineTables(program) {
-		table, err := gosym.NewTable(nil, gosym.NewLineTable(lines, 0))
+	for data := range lineTables(program) {
+		table, err := gosym.NewTable(nil, gosym.NewLineTable(data, 0))
 		if err == nil && table.LookupFunc("main.main") != nil {
 			return table
 		}
@@ -106,7 +106,8 @@ func (b *Binary) lines() *gosym.Table {
 // contain those bytes too, so a match is skipped if the function count after it is impossibly
 // large. Package gosym would trust any count.
 func lineTables(program []byte) iter.Seq[[]byte] {
-	const magic, header = "\xf1\xff\xff\xff\x00\x00", 8 // then the sizes of an instruction and a pointer
+	const magic = "\xf1\xff\xff\xff\x00\x00"
+	const header = len(magic) + 2 // the two bytes are the sizes of an instruction and a pointer
 	return func(yield func([]byte) bool) {
 		for rest := program; ; rest = rest[len(magic):] {
 			at := bytes.Index(rest, []byte(magic))
@@ -124,6 +125,7 @@ func lineTables(program []byte) iter.Seq[[]byte] {
 
 // module returns the directory of a module in which the program can be built, or "". It prefers the
 // directory where the binary was built. Then it tries the directories in near, and their parents.
+// For a program from a dependency, it first looks there for a module that requires it.
 func (b *Binary) module(ctx context.Context, near ...string) string {
 	var places []string
 	if b.info != nil {
@@ -137,12 +139,12 @@ func (b *Binary) module(ctx context.Context, near ...string) string {
 		if root := firstMatch(around, b.isRequiredBy); root != "" {
 			return root
 		}
-		if b.info.Main.Replace == nil { // a checkout may have another version
-			return firstMatch([]string{b.downloaded(ctx)}, b.isInModule)
+		if b.info.Main.Replace == nil { // only the module cache is sure to have the right version
+			return firstMatch([]string{b.downloaded(ctx)}, b.isPackageOf)
 		}
 	}
 	places = append(places, around...)
-	if root := firstMatch(places, b.isInModule); root != "" {
+	if root := firstMatch(places, b.isPackageOf); root != "" {
 		return root
 	}
 	return firstMatch(places, b.isRequiredBy)
@@ -181,8 +183,8 @@ var (
 	capital    = regexp.MustCompile(`[A-Z]`)
 )
 
-// isInModule reports whether the program is a package of the module at root.
-func (b *Binary) isInModule(root string) bool {
+// isPackageOf reports whether the program is a package of the module at root.
+func (b *Binary) isPackageOf(root string) bool {
 	mod, _ := os.ReadFile(filepath.Join(root, "go.mod")) // most directories have none
 	found := moduleLine.FindSubmatch(mod)
 	if root == "" || found == nil {
@@ -191,12 +193,13 @@ func (b *Binary) isInModule(root string) bool {
 	modulePath := string(found[1])
 	rest, ok := strings.CutPrefix(b.Program+"/", modulePath+"/")
 	dir := filepath.Join(root, filepath.FromSlash(rest))
-	return ok && len(goFiles(dir)) > 0 && firstMatch(withParents(dir), hasModule) == root
+	return ok && len(goFiles(dir)) > 0 && enclosingModule(dir) == root // not in a nested module
 }
 
-func hasModule(dir string) bool { return exists(filepath.Join(dir, "go.mod")) }
+func hasGoMod(dir string) bool { return exists(filepath.Join(dir, "go.mod")) }
 
-func inModule(dir string) bool { return firstMatch(withParents(dir), hasModule) != "" }
+// enclosingModule returns the root of the innermost module that contains dir, or "".
+func enclosingModule(dir string) string { return firstMatch(withParents(dir), hasGoMod) }
 
 // isRequiredBy reports whether the module at root requires the program's module, and knows all modules in
 // the binary with the same checksums.
@@ -235,7 +238,7 @@ func (b *Binary) moduleBelow(dirs ...string) string {
 		roots = slices.Concat(roots, children, subdirs(children...), subdirs(filepath.Dir(dir)))
 	}
 	slices.Sort(roots)
-	roots = slices.DeleteFunc(slices.Compact(roots), func(root string) bool { return !b.isInModule(root) })
+	roots = slices.DeleteFunc(slices.Compact(roots), func(root string) bool { return !b.isPackageOf(root) })
 	if len(roots) != 1 {
 		return ""
 	}

@@ -32,10 +32,10 @@ func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read this program: %w", err)
 	}
-	// These are two labels for the cache: one that all versions of the binary share, and one for
-	// this version.
+	// A label is a key that leads to a program in the cache. There are two: one that all versions
+	// of the binary share, and one for this version.
 	anyVersion := fmt.Sprintln(o.Program, o.Tests, o.Helper, t.OS, t.Arch, t.Tags, t.Flags)
-	vars := Source{binary: o.Binary, otherProgram: o.Helper != ""}.vars(os.Getenv("GOFLAGS"))
+	vars := Source{binary: o.Binary, otherProgram: o.Helper != ""}.varFlags(os.Getenv("GOFLAGS"))
 	thisVersion, built := anyVersion+id+vars, builtAt(o.file)
 	if p := b.shortcut(ctx, thisVersion, built, t); p != nil {
 		return p, nil
@@ -55,6 +55,7 @@ func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
 	if o.Helper != "" {
 		s.Package, s.moreFiles, s.otherProgram = o.Helper, nil, true
 	}
+	// An earlier build saves linking if it is still up to date; see reuse.
 	earlier := b.findLabeled(anyVersion, t.cacheLayout())
 	if earlier == "" || o.Helper == "" {
 		defer b.announce(ctx, s, o.Note)()
@@ -65,15 +66,15 @@ func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
 	}
 	b.setLabel(p, anyVersion, "")
 	source, err := s.list(ctx, t) // after the build, so that an edit during the build counts
-	switch edit := source.editAfter(o.Binary, built); {
-	case err != nil: // the next run is only slower
-	case edit == "":
+	switch editNote := source.editAfter(o.Binary, built); {
+	case err != nil: // without the list there is no shortcut, which only costs time
+	case editNote == "":
 		b.setLabel(p, thisVersion, strings.Join(source.paths(), "\n"))
 	case o.Unchanged:
 		p.Close()
-		return nil, fmt.Errorf("%s; rebuild the program", edit)
+		return nil, fmt.Errorf("%s; rebuild the program", editNote)
 	case o.Helper == "":
-		b.say("%s, so peers use the newer source; rebuild the program", edit)
+		b.say("%s, so peers use the newer source; rebuild the program", editNote)
 	}
 	return p, nil
 }

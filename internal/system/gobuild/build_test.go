@@ -159,8 +159,8 @@ func TestDebugInformation(t *testing.T) {
 	} {
 		t.Setenv("GOFLAGS", tt.goFlags)
 		err := Source{Dir: root, Package: "."}.withJob(t.Context(), tt.target, func(j *Job) error {
-			if strings.Contains(strings.Join(j.build, " "), "-dwarf=false") != tt.without {
-				t.Errorf("%s: wrong flags %q", tt.name, j.build)
+			if strings.Contains(strings.Join(j.buildFlags, " "), "-dwarf=false") != tt.without {
+				t.Errorf("%s: wrong flags %q", tt.name, j.buildFlags)
 			}
 			return nil
 		})

@@ -29,7 +29,7 @@ type Go struct {
 
 // findGo asks the go command in PATH for the toolchain. That command may have to download it.
 func findGo(ctx context.Context, dir string) (*Go, error) {
-	if real, err := filepath.EvalSymlinks(dir); err == nil && inModule(real) {
+	if real, err := filepath.EvalSymlinks(dir); err == nil && enclosingModule(real) != "" {
 		dir = real // the directory with the link may be in another module
 	}
 	g := &Go{Dir: dir}

@@ -38,7 +38,7 @@ func IsImport(path string) bool {
 
 // findImport returns the source of a program that the module of a directory requires.
 func findImport(ctx context.Context, dir, importPath string) (Source, error) {
-	if !inModule(dir) {
+	if enclosingModule(dir) == "" {
 		return Source{}, fmt.Errorf("program %s not found: no such file, and an import path needs a go.mod file in %s "+
 			"or a parent directory; to create one, run there: go mod init lab && go get -tool %[1]s", importPath, dir)
 	}

@@ -27,7 +27,7 @@ const CompleteTag = "peerlab_guest"
 // Self returns the running program.
 func Self() *Binary {
 	b := &Binary{}
-	b.file, _ = os.Executable() // without it, Builder.Again fails
+	b.file, _ = os.Executable() // only a rebuild needs the file, and it fails without one
 	if b.info, _ = debug.ReadBuildInfo(); b.info != nil {
 		b.Program = strings.TrimSuffix(b.info.Path, ".test") // the path of a test binary ends in .test
 	}
@@ -61,9 +61,10 @@ func (b *Binary) Source(ctx context.Context, program string) (Source, error) {
 }
 
 func (b *Binary) findSource(ctx context.Context, program string) (Source, error) {
-	if program == looseFiles {
+	if program == looseFiles { // as after "go run file.go"
 		return b.looseSource()
 	}
+	// The build information applies only if the program is in the binary's main module.
 	own := &Binary{file: b.file, Program: program}
 	if b.info != nil && strings.HasPrefix(program+"/", b.info.Main.Path+"/") {
 		own.info = b.info
@@ -83,12 +84,13 @@ func (j *Job) matchBinary(ctx context.Context, b *Binary) error {
 	if err != nil {
 		return err
 	}
-	// The go command must ignore a vendor directory, which does not match the changed go.mod file.
+	// By default, the go command must ignore a vendor directory, which does not match the changed
+	// go.mod file. The commands that get j.Flags override this -mod.
 	j.Work, j.goFlags = "off", "-mod=readonly"
 	// With the settings of the binary, Go's cache has most packages already.
 	j.Env = append(j.Env, "GOWORK=off", "GOFLAGS="+j.goFlags, "GOEXPERIMENT="+b.Setting("GOEXPERIMENT"),
 		"GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH, "CGO_ENABLED="+b.Setting("CGO_ENABLED"))
-	j.build = []string{"-buildvcs=false", fmt.Sprint("-trimpath=", b.trimmed())}
+	j.buildFlags = []string{"-buildvcs=false", fmt.Sprint("-trimpath=", b.trimmed())}
 	if vendored {
 		j.Flags = []string{"-mod=vendor"}
 		return nil
@@ -109,7 +111,7 @@ func (g *Go) modulesOf(ctx context.Context, b *Binary) (replace []string, vendor
 		return nil, false, nil
 	}
 	deps := b.info.Deps
-	if b.info.Main.Sum != "" || b.info.Main.Replace != nil { // the module in g.Dir only uses the program
+	if b.info.Main.Sum != "" || b.info.Main.Replace != nil { // the program is a dependency of the module in g.Dir
 		deps = append(slices.Clone(deps), &b.info.Main)
 	}
 	for _, dep := range deps {
