@@ -9,9 +9,11 @@ import (
 )
 
 // A keeper is a helper process that starts a program for its parent, and signals the program's tree
-// of processes. It inherits two sockets to its parent. One carries orders and reports. The other
-// brings the standard input and output of each program, just before its order.
-const parentFD, filesFD = 3, 4
+// of processes. It inherits two sockets to its parent.
+const (
+	parentFD = 3 // carries orders and reports
+	filesFD  = 4 // brings the standard input and output of each program, just before its order
+)
 
 // Order tells a keeper to start a program or, if Path is empty, to signal the current tree.
 type Order struct {
@@ -21,7 +23,8 @@ type Order struct {
 	Args, Env []string
 	// Daemon and Client say what happens when the first process exits. By default, the rest of the
 	// tree is killed. With Daemon, the tree lives on if the exit was successful, or came after an
-	// order to terminate. With Client, the exit is reported at once, and the rest may keep running.
+	// order to terminate. Client is for commands such as redis-cli: the exit is reported at once,
+	// and the rest may keep running.
 	Daemon, Client bool
 	// User is empty, or has the IDs of a user, its group, and its further groups.
 	User []int
