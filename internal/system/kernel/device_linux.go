@@ -19,7 +19,7 @@ import (
 // the peer's interface drop packets, or divert them to an ifb (a virtual device that only queues).
 // There the packets wait in a "tree": an htb qdisc whose classes limit bandwidth, and whose netem
 // leaves add delay. "Links" are the fixed latencies and bandwidths of the run, whereas a
-// netlink.Link is a network interface.
+// netlink.Link is a network interface. Each filter has one job; see filterJob.
 
 // The modules of the kernel for filters, and for packets that wait.
 const (
@@ -35,7 +35,7 @@ type installed struct {
 	in, out, late htbTree
 	filters       map[filter][]hostEntry   // the entries that each filter has now
 	diverted      map[divertedTraffic]bool // the sent traffic that has ever gone to the ifb
-	segmented     bool                     // whether segmentation offload is turned off
+	offloadOff    bool                     // whether segmentation offload is turned off
 }
 
 func (s *installed) trees() []*htbTree { return []*htbTree{&s.in, &s.out, &s.late} }
@@ -59,7 +59,7 @@ func (d *Device) attach(self netip.Addr) error {
 	return nil
 }
 
-// hooksOf returns the queue that holds the filters of both directions.
+// hooksOf returns the clsact qdisc that holds the filters of both directions.
 func hooksOf(link netlink.Link) netlink.Qdisc {
 	attrs := netlink.QdiscAttrs{LinkIndex: link.Attrs().Index, Parent: netlink.HANDLE_CLSACT, Handle: 0xffff << 16}
 	return &netlink.Clsact{QdiscAttrs: attrs}
@@ -85,9 +85,10 @@ func (d *Device) find(self netip.Addr) (netlink.Link, error) {
 // The entry of the bootstrap service has its port, unless the service has a Device of its own. No
 // other address, and no other port of the service, is affected.
 //
-// Faults combine as in package network, except for jitter: the kernel varies the delay once, by up to
-// the sum of the jitters. Set ignores Fault.For. Packets that wait obey a new limit, and keep their
-// delay. If the kernel lacks netem, Set injects the faults that do not need it, and returns an error.
+// Faults combine as in package network, except for jitter: the kernel varies the delay once, by up
+// to the sum of the jitters. Set ignores Fault.For. A new bandwidth limit also applies to packets
+// that are already queued, but a new delay does not. If the kernel lacks netem, Set injects the
+// faults that do not need it, and returns an error.
 func (d *Device) Set(self string, peers map[string]netip.AddrPort, links network.Links, faults []network.Fault) error {
 	if err := checkAddresses(self, peers, links, faults); err != nil {
 		return err
@@ -143,7 +144,7 @@ func (d *Device) apply(p *plan) error {
 // segments as one packet. It does nothing if the interface had no offload to begin with.
 func (d *Device) setOffload(on bool) error {
 	segments := int(d.link.Attrs().GSOMaxSegs)
-	isOn := !d.segmented
+	isOn := !d.offloadOff
 	if isOn == on || segments <= 1 {
 		return nil
 	}
@@ -152,7 +153,7 @@ func (d *Device) setOffload(on bool) error {
 	}
 	err := netlink.LinkSetGSOMaxSegs(d.link, segments)
 	if err == nil {
-		d.segmented = !on
+		d.offloadOff = !on
 	}
 	return err
 }
@@ -216,7 +217,7 @@ func (d *Device) addTrees(c *conn, p *plan) error {
 	c.addTree(d.link.Attrs().Index)
 	err := c.flush()
 	if errors.Is(err, os.ErrExist) {
-		return errForeignQueue
+		return errForeignQdisc
 	}
 	if err == nil {
 		d.late.dev = d.link.Attrs().Index
@@ -224,7 +225,7 @@ func (d *Device) addTrees(c *conn, p *plan) error {
 	return err
 }
 
-var errForeignQueue = errors.New("the peer's network interface already has an egress qdisc; remove it with tc")
+var errForeignQdisc = errors.New("the peer's network interface already has an egress qdisc; remove it with tc")
 
 // addIFB adds the ifb device for a direction, with an empty tree.
 func (d *Device) addIFB(c *conn, t *htbTree, sent bool) error {
@@ -233,7 +234,7 @@ func (d *Device) addIFB(c *conn, t *htbTree, sent bool) error {
 		prefix = "lab-out"
 	}
 	name := fmt.Sprint(prefix, d.link.Attrs().Index)
-	link := &netlink.Ifb{LinkAttrs: netlink.LinkAttrs{Name: name, TxQLen: tcpQueueLimit}}
+	link := &netlink.Ifb{LinkAttrs: netlink.LinkAttrs{Name: name, TxQLen: defaultQueueLimit}}
 	if err := netlink.LinkAdd(link); err != nil {
 		return err
 	}
@@ -252,7 +253,7 @@ func (d *Device) addIFB(c *conn, t *htbTree, sent bool) error {
 // explain adds a remedy to an error of the kernel. modules are those that the failed step needs.
 func explain(err error, modules string) error {
 	switch {
-	case err == nil || errors.Is(err, errForeignQueue):
+	case err == nil || errors.Is(err, errForeignQdisc):
 		return err
 	case errors.Is(err, os.ErrPermission):
 		return fmt.Errorf("network faults for servers need root and the capability NET_ADMIN: %w", os.ErrPermission)

@@ -28,13 +28,19 @@ func (k trafficKind) tcp() bool { return k == streams || k == rpc }
 
 // channel returns the channel whose queues the kind of traffic shares.
 func (k trafficKind) channel() network.Channel {
-	return [numTrafficKinds]network.Channel{network.Packets, network.Packets, network.Streams, network.RPC, network.Packets}[k]
+	return [numTrafficKinds]network.Channel{
+		packets: network.Packets, broadcasts: network.Packets, others: network.Packets,
+		streams: network.Streams, rpc: network.RPC,
+	}[k]
 }
 
-// obeys reports whether a fault affects the kind of traffic. The kind "others" belongs to no
-// channel, so only a fault for all channels affects it.
+// obeys reports whether a fault affects the kind of traffic. The kind "others" shares the queues of
+// packets, but only a fault for all channels affects it.
 func (k trafficKind) obeys(r *network.Fault) bool {
-	return r.On(k.channel()) && (k != others || r.On(network.Streams) && r.On(network.RPC))
+	if k == others {
+		return r.On(network.Packets) && r.On(network.Streams) && r.On(network.RPC)
+	}
+	return r.On(k.channel())
 }
 
 // heldBack is the delay of the packets that a Reorder fault holds back, if no fault adds latency.
@@ -47,8 +53,8 @@ type netemDelay struct{ latency, jitter time.Duration }
 // for bandwidth limits. Its fractions are from 0 to 1.
 type flow struct {
 	netemDelay
-	// undelayed is the fraction of the packets that have no latency. It is 0 if several latencies
-	// add up.
+	// undelayed is the fraction of the packets that have no latency. If several latencies add up,
+	// it is 0 as an approximation, because a flow has only one delay.
 	undelayed                float64
 	loss, duplicate, reorder float64
 }
@@ -90,7 +96,8 @@ func (f *flow) add(r *network.Fault) {
 }
 
 // delayed returns the delay of the flow, and the fraction of the packets that skip it, and so
-// overtake the others.
+// overtake the others. With latency, the reordered packets are those that skip it. Without latency,
+// they are held back, and all others skip that delay.
 func (f *flow) delayed() (d netemDelay, skip float64) {
 	if f.reorder > 0 && f.netemDelay == (netemDelay{}) {
 		return netemDelay{latency: heldBack}, 1 - f.reorder

@@ -16,7 +16,7 @@ import (
 // A "tree" is an htb qdisc, whose classes limit bandwidth, and whose leaves may delay packets with
 // netem. Filters are classic BPF programs that drop packets, redirect them, or choose their leaf.
 
-// conn sends requests for traffic control in batches. It does not use the netlink library's own
+// conn sends requests for traffic control in batches. It does not use vishvananda/netlink's own
 // functions, which lack classic BPF and bfifo. They also wait for the answer to each request,
 // whereas a bandwidth limit on all links of 200 peers takes 80,000 requests.
 type conn struct {
@@ -75,16 +75,18 @@ func (c *conn) addTree(dev int) {
 	options := nl.NewRtAttr(nl.TCA_OPTIONS, nil)
 	options.AddRtAttr(nl.TCA_HTB_INIT, (&nl.TcHtbGlob{Version: 3, Rate2Quantum: 10}).Serialize())
 	options.AddRtAttr(nl.TCA_HTB_DIRECT_QLEN, nl.Uint32Attr(netemQueueLimit))
-	const ethernetHeader, sizeSpec = 14, 1 // that header does not count; TCA_STAB_BASE
+	const sizeSpec = 1        // TCA_STAB_BASE
+	const ethernetHeader = 14 // bytes, which do not count towards a rate
 	sizes := nl.NewRtAttr(nl.TCA_STAB, nil)
-	sizes.AddRtAttr(sizeSpec, encode([6]int32{1: -ethernetHeader}))
+	sizes.AddRtAttr(sizeSpec, encode([6]int32{1: -ethernetHeader})) // struct tc_sizespec, with only its overhead
 	c.request(unix.RTM_NEWQDISC, socket.Create|socket.Excl, target(dev, netlink.HANDLE_ROOT, root), kind("htb"), options, sizes)
 }
 
 const (
 	mtu = 1500
-	// tcpQueueLimit is the number of packets that may wait in a leaf that has no limit in bytes.
-	tcpQueueLimit = 1000
+	// defaultQueueLimit is the number of packets that may wait in a leaf that has no limit in
+	// bytes.
+	defaultQueueLimit = 1000
 	// netemQueueLimit is the same for a leaf that delays. It is enough for one second at 100 MB/s.
 	netemQueueLimit = 66_000
 	// unlimited is a rate in bytes per second that no peer reaches.
@@ -99,7 +101,8 @@ func (c *conn) deleteClass(dev int, id uint32) { c.request(unix.RTM_DELTCLASS, 0
 // setClass adds or changes a class. Only a class at the top has a rate of its own. The others borrow
 // from their parents, up to their ceiling.
 func (c *conn) setClass(dev int, class *htbClass) {
-	ceiling, ownRate := class.want.rate, int64(1)
+	const almostNoRate = 1
+	ceiling, ownRate := class.want.rate, int64(almostNoRate)
 	if ceiling == 0 {
 		ceiling = unlimited
 	}
@@ -124,7 +127,8 @@ func (c *conn) setClass(dev int, class *htbClass) {
 	}
 }
 
-// leafQueue returns the queue of a class, or nil if the kernel's default of tcpQueueLimit packets is right.
+// leafQueue returns the queue of a class, or nil if the kernel's default of defaultQueueLimit
+// packets is right.
 func leafQueue(class *htbClass) []*nl.RtAttr {
 	switch {
 	case class.delay != netemDelay{}:
@@ -144,11 +148,13 @@ func leafQueue(class *htbClass) []*nl.RtAttr {
 const (
 	verdictContinue uint32 = math.MaxUint32 // TC_ACT_UNSPEC
 	stolen                 = uint32(netlink.TC_ACT_STOLEN)
-	discard                = 2<<28 | discardChain // TC_ACT_GOTO_CHAIN
+	discard                = gotoChain | discardChain
+	gotoChain              = 2 << 28 // TC_ACT_GOTO_CHAIN
 )
 
 // discardChain is a chain of filters that drops all packets. An action that leads there makes the
-// kernel redirect a copy, which belongs to no socket.
+// kernel redirect a copy, which belongs to no socket. So a packet that waits does not count against
+// its sender's buffer.
 const discardChain = 7946
 
 // firstPriority is the priority of the first filter. Filters with the same priority must have the same protocol.
@@ -204,7 +210,7 @@ func (c *conn) setFilter(f filter, dev, tree int, ignored uint32, entries []host
 //nolint:gosec // jobs and groups are small
 func (f filter) target(dev, tree int) nl.TcMsg {
 	to := target(dev, netlink.HANDLE_MIN_INGRESS, uint32(f.group+1))
-	if f.job >= classify {
+	if f.job == classify || f.job == postpone { // these are on the tree
 		to = target(tree, root, to.Handle)
 	} else if f.sent {
 		to.Parent = netlink.HANDLE_MIN_EGRESS

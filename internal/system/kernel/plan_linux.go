@@ -16,7 +16,8 @@ import (
 // the faults and the links (fixed latencies and bandwidths). The sender applies its uplink and the
 // latency. The receiver applies loss, duplication, bandwidth faults and its downlink. Packets wait
 // in a "tree" of htb classes on an ifb, a virtual device to which filters divert them. A peer
-// applies both directions for an external bootstrap service, which applies none itself.
+// applies both directions for an external bootstrap service, which applies none itself. The
+// receiver also delays broadcasts, because their latency differs for each receiver.
 
 // filterJob is the purpose of a filter. Packets meet the filters of a device in this order.
 type filterJob int
@@ -27,7 +28,7 @@ const (
 	divert               // sends the packet there
 	divertCopy           // sends a copy there, and drops the packet
 	classify             // chooses a leaf in the tree of the ifb device
-	postpone             // chooses a leaf in the tree for the latency behind an uplink
+	postpone             // chooses a leaf in a second tree, which adds latency after an uplink
 )
 
 // filter identifies a filter.
@@ -58,7 +59,7 @@ type remoteHost struct {
 }
 
 // service reports whether the host is a bootstrap service outside of the lab, which injects no
-// faults itself.
+// faults itself. Only its address has a port; those of peers have port 0.
 func (h remoteHost) service() bool { return h.addr.Port() != 0 }
 
 // jobChoices has what each job does to the packets of each kind of traffic.
@@ -141,11 +142,11 @@ func (p *plan) leafSpecFor(faults []network.Fault, from, to string, traffic traf
 // random choice between the leaves.
 func (p *plan) delayed(t *htbTree, spec leafSpec, f flow) (c randomChoice) {
 	spec.delay.latency = p.links.Latency(p.self, spec.peer)
-	more, skip := f.delayed()
+	faultDelay, skip := f.delayed()
 	if skip > 0 {
 		c.share, c.some = skip, t.leaf(spec)
 	}
-	spec.delay = netemDelay{spec.delay.latency + more.latency, more.jitter}
+	spec.delay = netemDelay{spec.delay.latency + faultDelay.latency, faultDelay.jitter}
 	c.rest = t.leaf(spec)
 	return c
 }
@@ -168,7 +169,9 @@ func (p *plan) received(h remoteHost) (c jobChoices) {
 		if c[classify][traffic] == (randomChoice{}) {
 			continue
 		}
-		if traffic.tcp() && !h.service() { // TCP sends less while its packets wait, which keeps the queue short
+		// TCP sends less while its packets wait, which keeps the queue short. Other senders must
+		// not be slowed down, so a copy waits, which belongs to no socket.
+		if traffic.tcp() && !h.service() {
 			c[divert][traffic].rest = match
 		} else {
 			c[divertCopy][traffic].rest = match
@@ -200,9 +203,10 @@ func (p *plan) sent(h remoteHost) (c jobChoices) {
 		} else {
 			c[classify][traffic] = p.delayed(&p.out, spec, f)
 		}
-		if p.diverts(h, traffic, c[classify][traffic]) {
+		if p.updateDiverted(h, traffic, c[classify][traffic]) {
 			c[divert][traffic].rest = match
-			f.loss = 1 - math.Sqrt(1-f.loss) // packets meet the filter before and after the ifb device
+			// Packets meet the filter before and after the ifb device, and must survive both times.
+			f.loss = 1 - math.Sqrt(1-f.loss)
 		}
 		c[drop][traffic] = chance(f.loss, stolen)
 	}
@@ -228,17 +232,17 @@ func (p *plan) sentToMany(hosts []remoteHost) (c jobChoices) {
 		}
 	}
 	c[classify][broadcasts].rest = p.out.leaf(spec)
-	if p.diverts(remoteHost{}, broadcasts, c[classify][broadcasts]) {
+	if p.updateDiverted(remoteHost{}, broadcasts, c[classify][broadcasts]) {
 		c[divert][broadcasts].rest = match
 	}
 	return c
 }
 
-// diverts reports whether outgoing packets take the detour through the ifb device. If they have
-// taken it once, they always do. The reason is that the device marks each packet to skip the next
-// filter action that it meets, which should be ours. If our filter were gone by then, the packet
-// would skip the faults of its receiver instead.
-func (p *plan) diverts(h remoteHost, traffic trafficKind, leaves randomChoice) bool {
+// updateDiverted records and reports whether outgoing packets take the detour through the ifb
+// device. If they have taken it once, they always do. The reason is that the device marks each
+// packet to skip the next filter action that it meets, which should be ours. If our filter were
+// gone by then, the packet would skip the faults of its receiver instead.
+func (p *plan) updateDiverted(h remoteHost, traffic trafficKind, leaves randomChoice) bool {
 	key := divertedTraffic{h.addr, traffic}
 	p.diverted[key] = p.diverted[key] || leaves != randomChoice{}
 	return p.diverted[key]

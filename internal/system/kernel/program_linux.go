@@ -12,10 +12,9 @@ import (
 )
 
 // This file generates the classic BPF programs of the tc filters that inject network faults. A
-// program looks at the other host of a packet, and at its kind of traffic (UDP, broadcast, gossip
-// over TCP, other TCP, or the rest). It returns a number: a verdict such as "drop", or the htb
-// class in which the packet waits. For a fault such as 10% loss, it chooses at random between two
-// results.
+// program looks at the other host of a packet, and at its kind of traffic (see trafficKind). It
+// returns a number: a verdict such as "drop", or the htb class in which the packet waits. For a
+// fault such as 10% loss, it chooses at random between two results.
 
 // hostsPerFilter keeps a program below the kernel's limit of 4096 instructions, and its jumps below 256.
 const hostsPerFilter = 64
@@ -39,7 +38,7 @@ type randomChoice struct {
 }
 
 // hostEntry has the choices for the packets to a host, or from it. If addr has a port, only TCP with
-// that port matches. If addr is invalid, every host matches.
+// that port matches. If addr is invalid, the entry is for broadcasts, and every host matches.
 type hostEntry struct {
 	addr    netip.AddrPort
 	choices [numTrafficKinds]randomChoice
@@ -65,9 +64,9 @@ type bpfProgram struct {
 
 // assemble returns the program for some entries.
 func (p bpfProgram) assemble(entries []hostEntry) ([]bpf.RawInstruction, error) {
-	// Hosts with the same port and choices share their code. kinds has each such combination once,
+	// Hosts with the same port and choices share their code. groups has each such combination once,
 	// without an address, and keys has the hosts that belong to it.
-	var kinds []hostEntry
+	var groups []hostEntry
 	keys := map[hostEntry][]uint32{}
 	all := slices.Concat(p.loadHost(), p.loadTrafficKind())
 	for _, e := range entries {
@@ -76,20 +75,20 @@ func (p bpfProgram) assemble(entries []hostEntry) ([]bpf.RawInstruction, error) 
 			all = append(all, when(bpf.JumpEqual, uint32(broadcasts), p.choose(e.choices[broadcasts])...)...)
 			continue
 		}
-		kind := hostEntry{netip.AddrPortFrom(netip.Addr{}, e.addr.Port()), e.choices}
-		if keys[kind] == nil {
-			kinds = append(kinds, kind)
+		group := hostEntry{netip.AddrPortFrom(netip.Addr{}, e.addr.Port()), e.choices}
+		if keys[group] == nil {
+			groups = append(groups, group)
 		}
-		keys[kind] = append(keys[kind], p.key(e.addr.Addr()))
+		keys[group] = append(keys[group], p.key(e.addr.Addr()))
 	}
 	// For each combination, a list of comparisons jumps to its body if the host's key matches. If
 	// none does, the jump that follows them skips the body.
 	all = append(all, bpf.LoadScratch{Dst: bpf.RegA})
-	for _, kind := range kinds {
-		for i, key := range keys[kind] {
-			all = append(all, bpf.JumpIf{Val: key, SkipTrue: uint8(len(keys[kind]) - i)}) //nolint:gosec // see hostsPerFilter
+	for _, group := range groups {
+		for i, key := range keys[group] {
+			all = append(all, bpf.JumpIf{Val: key, SkipTrue: uint8(len(keys[group]) - i)}) //nolint:gosec // see hostsPerFilter
 		}
-		body := p.chooseByTrafficKind(kind)
+		body := p.chooseByTrafficKind(group)
 		all = append(all, bpf.Jump{Skip: uint32(len(body))}) //nolint:gosec // a length
 		all = append(all, body...)
 	}
@@ -105,8 +104,8 @@ func load(offset uint32, size int) bpf.Instruction {
 	return bpf.LoadAbsolute{Off: ipHeader + offset, Size: size}
 }
 
-// offsets returns where the IP header has the protocol, and where it ends.
-func (p bpfProgram) offsets() (protocol, ports uint32) {
+// offsets returns where the IP header has the protocol, and where its payload begins.
+func (p bpfProgram) offsets() (protocol, payload uint32) {
 	if p.v6 {
 		return 6, 40
 	}
@@ -143,21 +142,21 @@ func (p bpfProgram) loadTrafficKind() code {
 	is := func(traffic trafficKind) bpf.Instruction {
 		return bpf.LoadConstant{Dst: bpf.RegX, Val: uint32(traffic)}
 	}
-	protocol, ports := p.offsets()
+	protocol, payload := p.offsets()
 	c := code{is(others), load(protocol, 1)}
 	if p.v6 {
 		// Like ARP, the discovery of neighbors always passes. Otherwise senders would get "no route to host".
 		const solicitation, advertisement = 135, 136
 		pass := p.ret(filterResult{})
-		icmp := slices.Concat(code{load(ports, 1)}, when(bpf.JumpEqual, solicitation, pass...),
+		icmp := slices.Concat(code{load(payload, 1)}, when(bpf.JumpEqual, solicitation, pass...),
 			when(bpf.JumpEqual, advertisement, pass...), code{load(protocol, 1)})
 		c = append(c, when(bpf.JumpEqual, unix.IPPROTO_ICMPV6, icmp...)...)
-		c = append(c, when(bpf.JumpEqual, unix.IPPROTO_FRAGMENT, load(ports, 1))...) // its header has the protocol
+		c = append(c, when(bpf.JumpEqual, unix.IPPROTO_FRAGMENT, load(payload, 1))...) // its header has the protocol
 	}
 	group := when(bpf.JumpBitsSet, 1, is(broadcasts)) // the multicast bit of the Ethernet address
 	udp := slices.Concat(code{is(packets), bpf.LoadAbsolute{Off: linkHeader, Size: 1}}, group, code{load(protocol, 1)})
 	gossip := when(bpf.JumpEqual, GossipPort, is(streams))
-	tcp := slices.Concat(code{is(rpc), load(ports, 2)}, gossip, code{load(ports+2, 2)}, gossip)
+	tcp := slices.Concat(code{is(rpc), load(payload, 2)}, gossip, code{load(payload+2, 2)}, gossip)
 	return slices.Concat(c, when(bpf.JumpEqual, unix.IPPROTO_UDP, udp...), when(bpf.JumpEqual, unix.IPPROTO_TCP, tcp...))
 }
 
@@ -173,7 +172,7 @@ func (p bpfProgram) chooseByTrafficKind(e hostEntry) code {
 			code{load(at, 2)}, when(bpf.JumpNotEqual, uint32(port), pass...), p.choose(e.choices[rpc]))
 	}
 	c := code{bpf.TXA{}}
-	for traffic := range others {
+	for traffic := range others { // all kinds but others, which is the last
 		if e.choices[traffic] != e.choices[others] {
 			c = append(c, when(bpf.JumpEqual, uint32(traffic), p.choose(e.choices[traffic])...)...)
 		}
@@ -195,13 +194,13 @@ func (p bpfProgram) choose(c randomChoice) code {
 // ret returns code that ends the program with the result r.
 func (p bpfProgram) ret(r filterResult) code {
 	op := func(op bpf.ALUOp, value uint32) bpf.Instruction { return bpf.ALUOpConstant{Op: op, Val: value} }
-	_, ports := p.offsets()
+	_, payload := p.offsets()
 	switch {
 	case r.buckets > 0 && !r.tcp: // peers have consecutive addresses, so each gets its own bucket
 		return code{bpf.LoadScratch{Dst: bpf.RegA}, op(bpf.ALUOpAnd, r.buckets-1), op(bpf.ALUOpAdd, r.value), bpf.RetA{}}
-	case r.buckets > 0:
+	case r.buckets > 0: // value + the top bits of (host*golden + both ports) * golden
 		return code{
-			bpf.LoadScratch{Dst: bpf.RegA}, op(bpf.ALUOpMul, golden), bpf.TAX{}, load(ports, 4), bpf.ALUOpX{Op: bpf.ALUOpAdd},
+			bpf.LoadScratch{Dst: bpf.RegA}, op(bpf.ALUOpMul, golden), bpf.TAX{}, load(payload, 4), bpf.ALUOpX{Op: bpf.ALUOpAdd},
 			op(bpf.ALUOpMul, golden), op(bpf.ALUOpShiftRight, uint32(bits.LeadingZeros32(r.buckets-1))), //nolint:gosec // below 32
 			op(bpf.ALUOpAdd, r.value), bpf.RetA{},
 		}

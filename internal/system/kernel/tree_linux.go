@@ -8,11 +8,13 @@ import (
 	"peerlab.example/peerlab/internal/network/transit"
 )
 
-// root is the handle of a tree. Its classes have the next numbers, up to lastClass.
+// root is the handle of a tree. Its classes have the next numbers, up to lastClass. In the notation
+// of tc, these are 1:0 to 1:ffff.
 const root, lastClass uint32 = 1 << 16, 1<<17 - 1
 
-// manyPeers is the number of peers from which trees must save classes. For each new class, Linux
-// searches a list of all classes on the machine, so 10,000 take seconds, and 100,000 many minutes.
+// manyPeers is the number of peers from which trees must use fewer classes. For each new class,
+// Linux searches a list of all classes on the machine, so 10,000 take seconds, and 100,000 many
+// minutes.
 const manyPeers = 26
 
 // maxBuckets is the number of buckets for TCP on a link. Buckets are leaves over which a hash
@@ -29,10 +31,11 @@ const maxBuckets = 128
 //	      ├─ a leaf for each delay
 //	      └─ one peer ── two of its channels, if they have a limit ── a leaf for each channel and delay
 //
-// A level without a limit is left out, except that each limited peer has a class. So a channel keeps
-// its leaf when its limits change.
+// The three channels are packets, streams and rpc; see flow_linux.go. A level without a limit is
+// left out, except that each limited peer has a class. So a channel keeps its leaf when its limits
+// change.
 type htbTree struct {
-	dev     int // the index of its device, or 0 until that has the queue
+	dev     int // the index of its device, or 0 until the qdisc is installed there
 	classes []*htbClass
 	byKey   map[classKey]*htbClass
 	idle    map[uint32][]*htbClass // by parent, the netem leaves that the last plan did not use
@@ -138,7 +141,7 @@ func (t *htbTree) leaf(spec leafSpec) filterResult {
 		at.parent, s = t.limit(at.parent, spec)
 		at.traffic = spec.traffic
 		if spec.delay == (netemDelay{}) && !spec.traffic.tcp() {
-			at.traffic = packets
+			at.traffic = packets // all but TCP share a leaf, as they share a channel
 		}
 	case spec.delay != netemDelay{}: // only a delay, so the key is complete
 	case spec.link.BytesPerSecond == 0:
@@ -154,8 +157,8 @@ func (t *htbTree) leaf(spec leafSpec) filterResult {
 }
 
 // limit adds the classes above a leaf with bandwidth limits. It returns the leaf's parent and
-// settings. If two limits share only one of their two channels, that channel counts only for the
-// smaller one.
+// settings. A class has only one parent, so of several limits that each cover two channels, only
+// the smallest applies to the leaf.
 func (t *htbTree) limit(parent uint32, spec leafSpec) (uint32, classSettings) {
 	var byChannels [4]transit.Queue // the smallest limit that covers 1, 2 or 3 channels, by that number
 	for _, q := range spec.limits {
@@ -176,7 +179,7 @@ func (t *htbTree) limit(parent uint32, spec leafSpec) (uint32, classSettings) {
 }
 
 // flush sends changed classes to the kernel: those that the plan uses or, if used is false, the
-// others.
+// others. Device.apply says why these are separate steps.
 func (t *htbTree) flush(c *conn, used bool) error {
 	if root+t.next > lastClass {
 		return errors.New("limit reached: 65535 queues per network interface; shape fewer links")
