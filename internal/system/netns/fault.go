@@ -43,9 +43,10 @@ func (l *Namespaces) Set(ctx context.Context, faults []network.Fault) error {
 
 // apply gives the links and the faults to the kernel. The caller holds the lock.
 func (l *Namespaces) apply(ctx context.Context) error {
+	// A device ignores the bits in which public addresses differ, but routes need each address.
 	addrs, all := l.ownAddrs(), l.allAddrs()
 	return l.eachPeer(ctx, func(p *peer) error {
-		ns, _ := l.edge(p)
+		ns, _ := l.edge(p) // that of its router, or else its own
 		return errors.Join(
 			inside(l.Namespace(p.name), func() error { return p.routes.Set(p.name, all, l.faults) }),
 			inside(ns, func() error { return p.device.Set(p.name, addrs, l.links, l.faults) }),
@@ -79,7 +80,7 @@ func (l *Namespaces) ownAddrs() map[string]netip.AddrPort {
 func (l *Namespaces) allAddrs() map[string]netip.AddrPort {
 	addrs := l.ownAddrs()
 	for _, p := range l.routed {
-		for moves := range p.router.moves + 2 {
+		for moves := range p.router.moves + 2 { // from 0 to the next move
 			public := nat.PublicAddr(p.addr(), moves)
 			addrs[kernel.Alias(p.name, public.String())] = netip.AddrPortFrom(public, 0)
 		}
@@ -93,10 +94,12 @@ func (l *Namespaces) prepareDevices(ctx context.Context) error {
 		ns, dev := l.edge(p)
 		// All public addresses of a router share their last two bytes with the address of its peer.
 		// So filters that ignore the first two recognize the peer behind each.
-		p.device = kernel.Device{Name: dev, Ignored: 0xffff << 16}
+		const firstTwoBytes = 0xffff << 16
+		p.device = kernel.Device{Name: dev, Ignored: firstTwoBytes}
 		if err := inside(ns, func() error { p.device.Prepare(p.addr()); return nil }); err != nil {
 			return err
 		}
+		// Use the same congestion control as the simulation, whatever the machine's default is.
 		return inside(l.Namespace(p.name), func() error { kernel.UseCUBIC(); return nil })
 	})
 }

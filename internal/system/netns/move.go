@@ -13,30 +13,31 @@ import (
 // subnet has room for 63 rounds.
 const roundSize = 1024
 
-// Move gives the peer name another IP address, which no other peer has now. Each peer comes with a
-// series of addresses, numbered by round, and begins at round 0 of its own series. The new address
-// is the given round in the series of the peer first. So a peer can also take over an address that
+// Move gives a peer another IP address, which no other peer has now. Each peer comes with a series
+// of addresses, numbered by round, and begins at round 0 of its own series. The new address is the
+// given round in the series of the peer seriesOwner. So a peer can also take over an address that
 // another one has left.
 //
 // The peer keeps its MAC address, its links, its faults and its traffic counters. Its NAT router
 // moves with it. The hub, which is the namespace with the bridge, silently drops the packets for
 // the old address, until a peer moves there.
-func (l *Namespaces) Move(ctx context.Context, name, first string, round int) error {
+func (l *Namespaces) Move(ctx context.Context, peerName, seriesOwner string, round int) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.closed || l.hub == "" {
 		return fmt.Errorf("the lab is not running: %w", net.ErrClosed)
 	}
-	p := l.peers[name]
+	p := l.peers[peerName]
 	old := p.addr()
-	newIndex := l.peers[first].index + round*roundSize
+	newIndex := l.peers[seriesOwner].index + round*roundSize
 	p.moved.Store(int32(newIndex - p.index)) //nolint:gosec // within the subnet
-	hub := []string{fmt.Sprint("route add blackhole ", old), neighbour(p.addr(), macAddr(p.index), "br0")}
-	if l.vacant[p.addr()] {
-		hub = append(hub, fmt.Sprint("route delete blackhole ", p.addr()))
+	newAddr := p.addr()                      // it depends on p.moved
+	hub := []string{fmt.Sprint("route add blackhole ", old), neighbour(newAddr, macAddr(p.index), "br0")}
+	if l.vacant[newAddr] {
+		hub = append(hub, fmt.Sprint("route delete blackhole ", newAddr))
 	}
 	l.vacant[old] = true
-	delete(l.vacant, p.addr())
+	delete(l.vacant, newAddr)
 	for _, step := range []func() error{
 		func() error { return batch(ctx, "ip", l.hub, hub) },
 		func() error { return l.readdress(ctx, p, old) },
@@ -66,6 +67,7 @@ func (l *Namespaces) readdress(ctx context.Context, p *peer, old netip.Addr) err
 			return err
 		}
 	}
+	// The congestion control is a property of the routes, so it was lost with them.
 	return inside(l.Namespace(p.name), func() error { kernel.UseCUBIC(); return nil })
 }
 
@@ -84,8 +86,8 @@ func (l *Namespaces) moveRouter(ctx context.Context, p *peer, old netip.Addr) er
 	return l.resetRouter(ctx, p, true)
 }
 
-// announce updates the static ARP entries of p after the peer moved has left the address old. The
-// two may be the same peer.
+// announce updates the static ARP entries of p after a move. p may be the peer that has moved.
+// Packets for the old address then go to the hub, which drops them.
 func (l *Namespaces) announce(ctx context.Context, p, moved *peer, old netip.Addr) error {
 	ns, dev := l.edge(p)
 	err := batch(ctx, "ip", ns, []string{neighbour(old, macAddr(hubIndex), dev), neighbour(moved.addr(), macAddr(moved.index), dev)})

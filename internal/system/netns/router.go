@@ -15,9 +15,11 @@ import (
 //
 //	hub: p2 ──── wan :router: lan ──── eth0 10.213.0.3 :alice
 //
-// It has no IP address. Its link wan has the MAC address of the peer, and so gets all packets for
-// the peer's own address. The hub forwards packets for public addresses to that MAC address, too. So
-// nobody needs ARP, and only the hub must learn of a move.
+// p2 is the hub's end of the link. The router's links have no IP addresses: its public address
+// exists only in its NAT rules, and in a route of the hub. Its link wan has the MAC address of the
+// peer, and so gets all packets for the peer's private address, here 10.213.0.3. The hub forwards
+// packets for public addresses to that MAC address, too. So nobody needs ARP, and only the hub must
+// learn of a move.
 type router struct {
 	nat.Router
 	report        func(nat.Packet)

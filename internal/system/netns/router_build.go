@@ -13,9 +13,11 @@ import (
 
 // This file sets up NAT routers. Each is a namespace between a peer and the hub, the namespace with
 // the bridge. Its interface lan leads to the peer, and wan to the bridge. Other peers send to the
-// router's public address, which the hub forwards.
+// router's public address, which the hub forwards. On the bridge, the router poses as its peer: wan
+// has the peer's MAC address.
 
-// publicRoute returns the ip command with which the hub finds a public address of the peer's router.
+// publicRoute returns the ip command with which the hub finds the public address of the peer's
+// router, after that address has changed moves times.
 func (p *peer) publicRoute(moves int) string {
 	return fmt.Sprintf("route replace %s via %s dev br0", nat.PublicAddr(p.addr(), moves), p.addr())
 }
@@ -105,7 +107,8 @@ func (l *Namespaces) routerLinks(p *peer) []string {
 	}, l.neighbours("wan", p.index, macAddr))
 }
 
-// closeRouters ends the reports of all routers, and waits for the last one.
+// closeRouters stops reading the packet log of each router, and waits until no more packets are
+// reported.
 func (l *Namespaces) closeRouters() (err error) {
 	for _, p := range l.routed {
 		if p.router.log != nil {
