@@ -21,7 +21,7 @@ import (
 // its reports. Without a keeper, the tree is just a process group.
 
 func (t *Tree) start(cmd *exec.Cmd, opt Options) error {
-	if opt.Itself != nil && hasProc() {
+	if opt.Itself != nil && hasProc() { // a keeper is this program itself, started again
 		return t.startKept(cmd, opt)
 	}
 	cmd, err := opt.enter(cmd)
@@ -123,7 +123,8 @@ func (k *keptTree) connect(program *exec.Cmd, opt Options) (err error) {
 }
 
 // output returns a pipe whose data is copied to w. Package exec is not used for this, because it
-// would copy until the keeper has exited, and the output of a Client must be complete before that.
+// would copy until the keeper has exited, and in the mode Client, the output must be complete when
+// the first process exits.
 func (k *keptTree) output(w io.Writer) (*os.File, error) {
 	r, pipe, err := os.Pipe()
 	if err != nil {
@@ -145,7 +146,9 @@ func (k *keptTree) closeOutputs() {
 	k.copying.Wait()
 }
 
-// watch reads the reports of the keeper until the tree is gone.
+// watch reads the reports of the keeper until the tree is gone. A report with Done has the
+// program's exit status, and closes t.done. Any other answers a signal. The last has Idle: no
+// process is left, so t.gone is closed, and the keeper is kept for another program.
 func (k *keptTree) watch(t *Tree, spare *Spare) {
 	// finishing waits for the output in the background, so that signals are still answered.
 	var finishing sync.WaitGroup
