@@ -60,8 +60,7 @@ func (all Options) Cut(l Line, isName func(string) bool) (rest Line, given Given
 //   - In "a into start", it is the keyword "into".
 //   - In "1s into start", it is "1s", which is no keyword. After a duration, no peer is meant.
 func (o Option) possiblePeerName(l Line, length int) string {
-	const firstWord = 0
-	if _, err := l.Duration(firstWord); err != nil && length > 0 {
+	if _, err := l.Duration(0); err != nil && length > 0 { // the first word is no duration
 		return o.keyword()
 	}
 	return l.First()

@@ -50,7 +50,7 @@ func (c *client) doWrite() {
 // do runs an operation, and adds it to the history.
 func (c *client) do(o *operation) {
 	o.Peer, o.process = c.node, c.process
-	c.add(o, func() {
+	c.add(o, func() { // add calls this at once, between recording the start and the end
 		o.Start = c.nextTimestamp()
 		c.load.perform(c, o)
 		o.End, o.Line = c.nextTimestamp(), maelstrom.JSON(o.request)
@@ -90,7 +90,7 @@ const clientTimeout = 5 * time.Second
 // call sends the request of an operation to the client's node, and decides its outcome.
 func (c *client) call(o *operation) {
 	limit := clientTimeout
-	if c.Settings.Name == "lin-kv" {
+	if c.Settings.Name == "lin-kv" { // the name of the workload
 		limit = max(time.Second, 10*c.Latency)
 	}
 	ctx, stop := context.WithTimeout(context.Background(), limit)

@@ -14,7 +14,6 @@ import (
 // Register sends some writes to keys that it writes only once, and reads these keys at the end. The
 // value of such a key equals its number.
 
-// writeOnceRead returns a read of a write-once key.
 func writeOnceRead(peer string, key int) *operation {
 	o := readKey(key)
 	o.Peer, o.writeOnce = peer, true

@@ -83,7 +83,8 @@ func (w *kafka) next(c *client) *operation {
 }
 
 // perform sends a request, and updates the client's position in each log. After a poll that
-// returned messages, it also commits their offsets.
+// returned messages, it also commits their offsets. The answer to each type of request has its own
+// Go type, by which answerValue tells them apart.
 func (w *kafka) perform(c *client, o *operation) {
 	if o.Type == "poll" {
 		o.request["offsets"] = maps.Clone(c.offsets)
@@ -165,14 +166,15 @@ func (w *kafka) noteBehind() {
 	const text = "the final polls did not get all messages from %s; raise the \"recovery\" setting"
 	complete := slices.Collect(maps.Keys(w.complete))
 	unread := phrase.Without(w.Peers, complete)
-	behind := w.mustShowFinalWrite(complete) // those of unread that have no excuse
+	// These are the unread nodes without an excuse. The last sends stand for the final write.
+	behind := w.mustShowFinalWrite(complete)
 	// A node is not to blame for lag if it was reported as silent, or if no client polled it.
-	allPolled := w.strictWarnings == nil && len(w.clients) >= len(w.Peers)
+	mayBlameLag := w.strictWarnings == nil && len(w.clients) >= len(w.Peers)
 	switch {
 	case len(unread) == 0:
 	case w.maelstromMode:
 		w.addWarning(record.Unconfirmed, unread, text, strings.Join(unread, " "))
-	case len(behind) > 0 && allPolled:
+	case len(behind) > 0 && mayBlameLag:
 		w.warnStrict(replicaBehind, record.Unconfirmed.At(behind, text, strings.Join(behind, " ")))
 	default:
 		w.noteUnread(unread)

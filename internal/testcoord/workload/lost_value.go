@@ -65,7 +65,7 @@ func (h *history) traceLostValue(v trackedValue, peers []string) *lostValueTrace
 		t.forgot = forgotten.Peer
 		t.addEvidence(forgotten)
 	}
-	if !h.maelstromMode {
+	if !h.maelstromMode { // the explanation of the failure then lists the faults around the loss
 		t.evidence.Loss = &record.Loss{From: v.add.Start, To: h.missedSince(v, t.lack)}
 	}
 	return t

@@ -77,8 +77,9 @@ func (c *checker) addCycle(level Level, cycle []edge) {
 	kind, conclusion := cycleKinds[level], noOrder
 	if level == SnapshotIsolation {
 		missed := count[rw] + count[conflict]
-		// G-single has one rw edge. In a cycle of two edges, a conflict edge can stand for the ww
-		// edge that must exist between the two writers of a key.
+		// G-single is a cycle with one missed write. Two transactions that missed each other's
+		// writes get here only if both wrote to one key. One of them then overwrote the other, and
+		// that ww edge forms a G-single with one of the missed writes.
 		if len(cycle) == 2 || missed == 1 {
 			kind = "G-single"
 		}

@@ -55,7 +55,7 @@ var models = map[Model]modelRules{
 	},
 	"snapshot-isolation":  {forbids: noSkew},
 	"serializable":        {forbids: noG2},
-	"strict-serializable": {forbids: noG2 + " realtime"}, // its own Level already follows realtime edges
+	"strict-serializable": {forbids: noG2 + " realtime"}, // Check always finds these, at the level StrictSerializable
 
 	"strong-session-read-uncommitted": {forbids: noG0 + " G0-process", level: ReadUncommitted, order: session},
 	"strong-session-read-committed":   {forbids: noG1 + " G1c-process", level: ReadCommitted, order: session},

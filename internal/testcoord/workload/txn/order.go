@@ -11,7 +11,7 @@ import (
 type edge struct {
 	from, to int
 	dependencyKind
-	*write // the write of ww, wr, rw and conflict; for other kinds, an empty one for String
+	*write // the write of ww, wr, rw and conflict; for other kinds, a dummy, so that String can read it
 }
 
 // dependencyKind is how it is known that one transaction came before another.
