@@ -119,6 +119,8 @@ func (c *converter) convert(v reflect.Value, at valueContext) any {
 func (c *converter) byMethod(v reflect.Value, at valueContext) (tree any, ok bool) {
 	pointer, l := v.Addr().Interface(), c.layouts.of(v.Type())
 	if c.Custom != nil {
+		// The parts that Custom converts are stored in interfaces. If it declines, the position
+		// matters only to convertLogged, whose parts are too. The caller's at is not changed.
 		at.position = untyped
 		if tree, ok := c.Custom(pointer, func(x any) any { return c.convert(reflect.ValueOf(x), at) }); ok {
 			return tree, true

@@ -86,7 +86,7 @@ func newLayout(t reflect.Type) *structLayout {
 func isConcurrent(root reflect.Type) bool {
 	isLockField := func(f reflect.StructField) bool { return isLock(WithoutPointers(f.Type)) }
 	// A part that points to another struct with a mutex is often guarded by that mutex, which the
-	// converter does not take. A pointer to root does not count, since it does take root's mutex.
+	// converter does not take. It does take root's mutex, so a pointer to root does not count.
 	pointsToOwner := func(f reflect.StructField) bool {
 		return f.Type.Kind() == reflect.Pointer && f.Type.Elem() != root && !isLockField(f) && hasField(f.Type.Elem(), isLockField)
 	}

@@ -67,7 +67,8 @@ func (d decoder) decode(v reflect.Value, raw []byte) error {
 		return d.decodeMap(v, raw)
 	case raw[0] == '[' && (kind == reflect.Slice || kind == reflect.Array):
 		return d.decodeList(v, raw)
-	// decodeStandard only tests the string here. If it succeeds, it runs again below the switch.
+	// A string that encoding/json rejects is parsed as a word. One that it accepts is decoded once
+	// more below the switch.
 	case isString && (kind == reflect.String || decodeStandard(v, raw) != nil):
 		return setWord(v, word)
 	}
@@ -124,7 +125,7 @@ func (l *structLayout) settable() []reflect.StructField {
 func (d decoder) decodeField(v reflect.Value, name string, raw []byte) error {
 	t := v.Type()
 	fields := d.layouts.of(t).settable()
-	// Prefer the exact name that encoding/json uses. f.Name is the name in text, in lower case.
+	// Prefer the exact name that encoding/json uses. f.Name is the tag, or else in lower case.
 	i := slices.IndexFunc(fields, func(f reflect.StructField) bool {
 		return f.IsExported() && name == cmp.Or(tagName(f), t.FieldByIndex(f.Index).Name)
 	})
