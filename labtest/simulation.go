@@ -57,8 +57,8 @@ func (c *testCall) load(t *testing.T, file string, engine sim.Engine, replay *su
 }
 
 // withoutTornWrites removes torn disk writes from the random faults that a runner can inject.
-// Earlier releases did not tear writes in WebAssembly, so they would fail searches that pass with
-// those. A regression test keeps them, because it must replay the faults that it was written with.
+// In earlier releases, go test's searches in WebAssembly had none, so these faults could fail a
+// test that used to pass. A regression test keeps them, because its suite may name them.
 func withoutTornWrites(r suite.Runner) suite.Runner {
 	r.Can = slices.DeleteFunc(r.Can, func(a suite.Ability) bool { return a == suite.CanTear })
 	r.Why[suite.CanTear] = "because go test tears writes only on native machines and in regression tests"
