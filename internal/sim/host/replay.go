@@ -73,7 +73,7 @@ func (r *replay) close() {
 
 // handleReplayRequest handles a task with a sim.ReplayRequest.
 func (h *Host) handleReplayRequest(ctx context.Context, task *sim.Task, out io.Writer) *sim.TaskResult {
-	if task.Spec != nil { // the run has unmodified programs, so no copies were kept
+	if task.Spec != nil { // the worker has no copies of this run, as with unmodified programs
 		return h.rerun(ctx, task, out)
 	}
 	// All worlds of a replay share their progress counter, so any of them can be watched.
