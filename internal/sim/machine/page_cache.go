@@ -96,8 +96,7 @@ func (n *inode) syncError() Errno {
 	if n.mappedFault == Full && n.disk.used.blocks > n.disk.blocks {
 		return ENOSPC
 	}
-	// The argument is the mildest fault that counts. Without mapped writes, only a broken disk
-	// does.
+	// The argument is the mildest fault that fails the sync. Without mapped writes, that is Broken.
 	return n.faultErrno(cmp.Or(n.mappedFault, Broken))
 }
 

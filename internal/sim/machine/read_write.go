@@ -36,7 +36,7 @@ func (f *File) transfer(access Flags, length int, offset *int64, do func(at int6
 		at = *offset
 	}
 	misaligned := (at|int64(length))%DirectAlignment != 0
-	readsAtEnd := access != Write && at >= f.data.size // transfers nothing, so it needs no alignment
+	readsAtEnd := access != Write && at >= f.data.size // finds the end of the file, even if it is misaligned
 	if f.Flags&Direct != 0 && misaligned && length > 0 && !readsAtEnd {
 		return 0, EINVAL
 	}

@@ -109,7 +109,7 @@ func (s *Socket) SendLocal(to *Socket, b []byte, m Message) (int, Errno) {
 		return 0, ENOTCONN
 	case s.ended || s.dead: // shut down for writing, or reset
 		return 0, EPIPE
-	case to.closed:
+	case to.closed: // its program has closed it
 		return 0, ECONNREFUSED
 	case isStream && len(b) == 0:
 		return 0, 0
