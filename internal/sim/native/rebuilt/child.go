@@ -55,7 +55,8 @@ func (c *childProcess) open() error {
 	return err
 }
 
-// guestFiles returns the files that the guest gets, by its descriptors.
+// guestFiles returns the real files that the guest gets, by its descriptors. Its standard input and
+// output are simulated, so the real 0 and 1 are only further copies of the pipe to the host.
 func (c *childProcess) guestFiles() []uintptr {
 	out := uintptr(c.out[1])
 	return []uintptr{0: out, 1: out, wire.OutFD: out, wire.InFD: uintptr(c.in[0]), wire.SharedFD: uintptr(c.shared.FD)}

@@ -54,12 +54,12 @@ const heapMinimum, stackSize = 32 << 20, 16 << 10
 // that, because the pages that an earlier guest has left there count as memory.
 func hasAmpleMemory(m *machine.Machine) bool { return m.Memory == 0 || m.Memory >= 1<<30 }
 
-// newRuntime returns a slot for a process if possible, or else a child process. seat is the index
-// of that slot.
+// newRuntime returns a slot for a process if possible, or else a child process. seat is a small
+// number that decides the guest's addresses in both cases, and is the index of the slot.
 func (p *Program) newRuntime(of *machine.Process, seat int, shared *native.SharedFile) guestRuntime {
 	c := execArgs{file: p.File, args: append([]string{of.Machine.Name}, of.Args...)}
 	// GORACE is set even without -race, so that both builds have the same environment and the same
-	// run. It comes first, and so overrides the process's own GORACE below.
+	// run. The loop may add the process's own GORACE again, but the first entry of a name counts.
 	c.env = []string{"GORACE=" + of.Env["GORACE"] + " " + raceOptions}
 	for _, name := range slices.Sorted(maps.Keys(of.Env)) {
 		c.env = append(c.env, name+"="+of.Env[name])

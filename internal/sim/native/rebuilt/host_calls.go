@@ -163,7 +163,7 @@ func (p *instance) sysCover(a args) int64 {
 	counts := p.ReadBytes(countsAt, countsSize)
 	meta := filepath.Join(p.program.CoverDir, fmt.Sprintf("covmeta.%x", hash))
 	counters := filepath.Join(p.program.CoverDir, fmt.Sprintf("covcounters.%x.%d.%d", hash, p.ID, rand.Int64()))
-	_, err := os.Stat(meta)
+	_, err := os.Stat(meta) // all processes of a program have the same one
 	if err != nil {
 		err = atomicfile.Write(meta, 0o644, false, metadata)
 	}

@@ -90,7 +90,7 @@ func (c *childProcess) installFilter(trusted uint64) error {
 	const at = wire.HeaderAt + uint64(unsafe.Offsetof(c.header.Text))
 	f := append(c.debugFilter(), guestFilter(uint32(trusted), c.header.FilesAt)...)
 	program := [2]uint64{uint64(len(f)), at + unix.SizeofSockFprog} // struct sock_fprog; the filter follows it
-	// The appends write into the shared header in place.
+	// The appends write into the shared header in place, where the guest reads the result.
 	text := append(c.header.Text[:0], native.BytesOf(&program)...)
 	for i := range f {
 		text = append(text, native.BytesOf(&f[i])...)
