@@ -127,7 +127,7 @@ func (g *Guest) sigaction(a args) int64 {
 func (g *Guest) RealSyscall(trap uint64, a args) int64 {
 	s, at, size, mmapFlags := g.slot, a[0], native.WholePages(a[1]), a[3]
 	switch {
-	case g.ended || s.filesOwner != g: // another copy has the slot; g maps its files again later
+	case g.ended || s.filesOwner != g: // unless g has ended, it maps its files again after Activate
 		return native.Status(unix.ESRCH)
 	case trap == unix.SYS_RT_SIGACTION:
 		return g.sigaction(a)

@@ -55,7 +55,7 @@ type Request struct {
 
 // NewGuest returns a guest whose first turn starts the program, or nil if it cannot run in a slot.
 func NewGuest(r Request) *Guest {
-	if !Prepare() {
+	if !Prepare() { // this computer cannot run slots
 		return nil
 	}
 	s := acquireSlot(r.Seat, r.Lineage)

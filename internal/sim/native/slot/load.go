@@ -20,8 +20,8 @@ import (
 // file does the work of execve for it: it maps the ELF file, relocates it to the slot's base, and
 // writes the arguments to the stack. slot.go has the layout of a slot.
 
-// errDoesNotFit is returned for any reason why a program cannot run in a slot. The program then
-// runs as a child process.
+// errDoesNotFit says that a program or its arguments do not suit a slot, as when it needs C. After
+// this or any other error in loading, the program runs as a child process.
 var errDoesNotFit = errors.New("the program does not fit into a slot")
 
 // hasProgram reports whether the program in a file is loaded.
@@ -138,8 +138,8 @@ func (s *slot) relocate(table *elf.Section) error {
 		*valueAt[uint64](s.base + r.Off) = s.base + uint64(r.Addend)
 	}
 	// Free the table's pages, apart from those that it may share with other data.
-	first := (s.base + table.Addr + pageSize) &^ (pageSize - 1)
-	size := (max(table.Size, pageSize) - pageSize) &^ (pageSize - 1)
+	first := (s.base + table.Addr + pageSize) &^ (pageSize - 1)      // the page after the one where it begins
+	size := (max(table.Size, pageSize) - pageSize) &^ (pageSize - 1) // one page less, rounded down
 	realCall(unix.SYS_MADVISE, args{first, size, unix.MADV_DONTNEED})
 	return nil
 }

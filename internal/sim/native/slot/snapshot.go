@@ -121,8 +121,8 @@ func (s *slot) saveOthers(except *Guest) error {
 }
 
 // Activate puts the guest's memory into its slot, after saving that of other guests. Call it
-// whenever others may have run, before any use of the memory or the header. It reports whether the
-// caller must map the guest's files again.
+// whenever others may have run, before any use of the memory or of Guest.Header. Snapshots lack
+// mapped files, so it reports whether the caller must map the guest's files again.
 func (g *Guest) Activate() (lostFiles bool, err error) {
 	s := g.slot
 	if err := s.saveOthers(g); err != nil {
