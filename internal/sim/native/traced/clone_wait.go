@@ -14,7 +14,8 @@ import (
 // This file creates and ends the threads and processes of an unmodified program. Each exists twice:
 // as a real one, which the simulator (the host) holds under ptrace, and as a simulated one, which
 // has the ID that the program sees. Only one thread runs at a time. It "has the turn", and clearing
-// hasTurn lets the scheduler pick again.
+// hasTurn lets the scheduler pick again. native.Require and native.FailOn end a call with an error,
+// by a panic. store ignores the address 0.
 
 // processCalls has the calls that begin and end threads and processes.
 var processCalls = native.Table{
