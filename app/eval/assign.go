@@ -70,7 +70,7 @@ func (f *frame) update(x ast.Expr, op token.Token, y ast.Expr) {
 		f.awaitMapWritable(x)
 		old, _ = mapElement(t.inMap, t.key)
 	}
-	f.store([]assignTarget{t}, []value{f.operate(x, op, old, operand, nil)})
+	f.store([]assignTarget{t}, []value{f.operate(x, op, old, operand, nil)}) // nil: no type hint
 }
 
 func (f *frame) targets(list []ast.Expr, tok token.Token) []assignTarget {

@@ -107,8 +107,8 @@ func (f *frame) callClosure(e *ast.CallExpr, c *closure) []value {
 func (c *closure) run(l *execution, t reflect.Type, args []value) []value {
 	f := c.definedIn.newBlock()
 	f.line, f.signature = l, t
-	// All frames share calls, which counts the running literals of all goroutines. depth counts
-	// only those of this line.
+	// f.calls belongs to the interpreter, and counts the running literals of all goroutines.
+	// l.depth counts only those of this line.
 	f.calls++
 	l.depth++
 	defer func() { f.calls, l.depth = f.calls-1, l.depth-1 }()

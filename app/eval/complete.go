@@ -283,7 +283,7 @@ func (c *completer) composite(e *ast.CompositeLit, hint reflect.Type) reflect.Ty
 func (c *completer) assignment(s *ast.AssignStmt) {
 	var types []reflect.Type
 	for i, e := range s.Rhs {
-		// Only the last expression may have several values, so drop any others.
+		// Only the last expression may have several values. [:i] drops those of the previous one.
 		types = append(types[:i], c.visit(e, c.typeOf(s.Lhs[i]))...)
 	}
 	if s.Tok == token.DEFINE {
