@@ -35,8 +35,9 @@ var (
 //   - A member's ID is its address, name@ip:port. An application that has learned an ID, for example
 //     from a message, reaches that peer with Member{ID: id}, or by passing the ID to Connect. The
 //     addresses of Listen, Connect and ListenPacket contain the ID, too.
-//   - Members returns a few contacts: peers from the roster of the bootstrap service, in the order
-//     in which they came. Each seems to be alive and to run this peer's applications.
+//   - Members returns a few contacts. They come from the roster (the bootstrap service's list of
+//     peers, in the order of their arrival), from DNS, or from the previous start. Each seems to be
+//     alive and to run this peer's applications.
 //   - An Observer gets Joined for each new contact, and no other change. The application should
 //     talk to each new contact, which may belong to another part of a partitioned overlay.
 //   - Messages do not wait for a member that cannot be reached. They fail with ErrGone when their
@@ -47,8 +48,8 @@ type Peer interface {
 	// Self returns this member.
 	Self() Member
 	// Members returns all members that this peer knows, including itself, oldest first. With the
-	// profile "none", they are in the order of the bootstrap service's roster. Peers may disagree
-	// about their states.
+	// profile "none", those from the bootstrap service are in the order of its roster. Peers may
+	// disagree about their states.
 	Members() []Member
 	// Dial returns a connection to the gRPC server of a member. All applications share the
 	// connection. It connects in the background, and the peer closes it when the member is gone.
