@@ -227,7 +227,7 @@ func (g *Generator) networkFaults(f Fault, peers []string) (out []Fault) {
 	case Latency:
 		r.Delay, everywhere = g.pickLength(Latency), latencyEverywhereChance
 		switch {
-		case g.isRapid(): // renewDelays gives it late and racing messages instead
+		case g.isRapid(): // renewDelays gives a rapid seed late and racing messages instead
 		case !g.Real && g.lowYieldChance(lateMessagesChance):
 			// Some messages come long after their timeouts, and the others overtake them. Real runs
 			// are excluded, because they may have peers of older releases, which lack this form.

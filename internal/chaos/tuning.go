@@ -7,6 +7,8 @@ package chaos
 // and the others have bursts of faults. A fault is "triggered" if it follows an event of the
 // program, such as an election. "Low yield" marks a variant that seldom reveals a bug. An event is
 // "rare" if it has not happened for a while. The "aim" of a fault is the peer that it must hit.
+// A "witness" is a second peer that is killed at a triggered fault. An "heir" takes over the
+// address of a peer that moves.
 
 // kindWeights says how often each kind is picked, relative to the others.
 var kindWeights = map[Kind]float64{
