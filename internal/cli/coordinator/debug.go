@@ -90,7 +90,8 @@ func debugJob(ctx context.Context, debugger *runnersim.Debugger, job *lab.Job) e
 	if err != nil {
 		return withExitCode(err)
 	}
-	job.Say("to stop only at one peer, and from a virtual time on: "+breakpointHint, cmp.Or(job.Suite.Peers...))
+	firstPeer := cmp.Or(job.Suite.Peers...) // "" if there is none
+	job.Say("to stop only at one peer, and from a virtual time on: "+breakpointHint, firstPeer)
 	terminated, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	if err := dlv.Start(); err != nil {
@@ -104,7 +105,8 @@ func debugJob(ctx context.Context, debugger *runnersim.Debugger, job *lab.Job) e
 }
 
 // debugHint returns a line with the command that replays a run under Delve, or no line if the runner
-// cannot do that.
+// cannot do that. It needs a deterministic run with --fast, and no unmodified programs (those that
+// are not rebuilt for the simulation).
 func debugHint(r runnerInfo, s *lab.Setup, testSuite *suite.Suite, seed uint64) []string {
 	if engine, fast := fastEngine(r, testSuite); !fast || !engine.Deterministic() ||
 		len(settingsOf(r, testSuite).Unmodified) > 0 {

@@ -16,7 +16,8 @@ import (
 // Shrunk field is the result of shrinking, which removes as many of the random faults as it can.
 // The remaining faults are written to a new suite, the reproducer. Shrunk.Repeats says that a run
 // of the reproducer has failed in the same way. Shrunk.From is the number of faults before
-// shrinking, and Shrunk.Origin the seed with which it began.
+// shrinking, and Shrunk.Origin the seed with which it began. Shrunk.Seed is the reproducer's seed.
+// Shrunk.Needs is the mildest class of faults that shows the failure, such as a graceful stop.
 
 // showFailure writes the reproducer of a failure, and prints the failure under a title.
 func (f *exploreCommand) showFailure(title string, failure *searchFailure) error {
@@ -118,7 +119,7 @@ func (f *exploreCommand) reproduceHints(g *explore.Group, seed uint64, file stri
 		testSuite.Sources = slices.Concat([][]byte{reproducerText}, testSuite.Sources[1:])
 	}
 	at := g.FailedAt(seed)
-	if g.Run != nil { // prefer the run whose evidence was shown to the run in the search
+	if g.Run != nil { // use the time of the run whose evidence is shown
 		at = g.Run.FailureTime()
 	}
 	return reproduceLines(f, f.runnerSetup(), &testSuite, seed, at, g.Run)

@@ -73,6 +73,7 @@ func (m *interactiveMode) endOnInterrupt(ctx context.Context) (stop func()) {
 // promptConfig returns the settings for a prompt on these streams.
 func (s *session) promptConfig(std cmdline.Stdio) prompt.Config {
 	m := &s.flags.interactive
+	// Without the line editor, --keep reads no input, and only waits for Ctrl-C.
 	if !m.usesLineEditor() && m.lines == nil && !m.keep {
 		m.lines, m.readError = prompt.ReadLines(std.In)
 	}

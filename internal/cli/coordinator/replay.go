@@ -35,7 +35,7 @@ import (
 // replayFlags holds --at and --sums, which select a time in a simulated run.
 type replayFlags struct {
 	at   time.Duration
-	sums string // the checksums of the program and the suite, and optionally +HOSTFILES
+	sums string // PROGRAM-SUITE, as in 1f0c22ab-90aa417d; a third may follow after realFilesMark
 }
 
 // addReplayFlags adds --at and --sums, and the flags that are needed to reproduce the run.

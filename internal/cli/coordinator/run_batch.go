@@ -94,7 +94,7 @@ func (r *runBatch) runSuite(ctx context.Context, testSuite *suite.Suite, round i
 	run, err := r.run(ctx, std, job, title)
 	interrupted := err != nil && ctx.Err() != nil
 	if err != nil && !interrupted {
-		run = r.recordOfError(run, err, job, title)
+		run = r.recordOfError(run, err, job, title) // never nil
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
