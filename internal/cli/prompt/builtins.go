@@ -18,7 +18,7 @@ import (
 // other typed line is a line of the suite language, such as "alice msg hello", which runs a command
 // at the peer alice.
 
-// commonBuiltins returns the builtins that every prompt has. See the type builtin for the fields.
+// commonBuiltins returns the builtins that every prompt has.
 func commonBuiltins() map[string]builtin {
 	return map[string]builtin{
 		"view": {
@@ -40,7 +40,8 @@ func commonBuiltins() map[string]builtin {
 				"--from begins at the latest line that starts with TEXT",
 		},
 		"help": {usage: "[WORD]", summary: "explains a keyword, such as lab or expect", takesArgs: true, run: (*Prompt).help},
-		"quit": {summary: "stops all peers, like Ctrl-D"}, // without run, a builtin closes the prompt
+		// A builtin without run closes the prompt. Help omits one without a summary.
+		"quit": {summary: "stops all peers, like Ctrl-D"},
 		"exit": {},
 	}
 }

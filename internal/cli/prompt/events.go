@@ -70,6 +70,8 @@ func (p *Prompt) recordSoFar() *record.Run {
 		lines, dropped := p.peers.PendingLines()
 		run.Events = slices.Concat(run.Events, lines)
 		if dropped > 0 {
+			// run.LeftOut cannot have this key yet: the record gets it only when the excerpts of
+			// the logs end, and no lines are pending after that.
 			counts := map[string]uint64{crew.LeftOutLines: dropped}
 			maps.Copy(counts, run.LeftOut)
 			run.LeftOut = counts

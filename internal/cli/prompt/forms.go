@@ -23,7 +23,8 @@ var optionalPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustC
 // placeholderForms returns the forms that a placeholder stands for, or nil.
 func placeholderForms(placeholder string) (forms []string) {
 	switch placeholder {
-	case "RULE": // the VALUE of a rule gets a private name, so that it expands below and others do not
+	case "RULE":
+		// Only in a rule does VALUE stand for further forms. Rename it to AGREED, which is below.
 		forms = phrase.Each(suite.RuleForms(), func(form string) string { return strings.Replace(form, "VALUE", "AGREED", 1) })
 	case "CONDITION":
 		forms = []string{"PREDICATE", "answer COMMAND"}
@@ -120,7 +121,7 @@ func withOptions(forms []suite.Form, typed []string) (out []suite.Form) {
 			continue
 		}
 		// Append each option that was already typed to head, and offer only the unused ones after
-		// it. With the options A and B, and A typed, "X OPTIONS" yields "X A", "X B" and "X A B".
+		// it. With the options A and B, and A typed, "X OPTIONS" adds "X A", "X B" and "X A B".
 		unused := slices.Clone(f.Options)
 		for i := range len(typed) + 1 {
 			used, length := f.Options.First(line.After(i))

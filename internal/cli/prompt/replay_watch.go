@@ -16,7 +16,8 @@ import (
 // the run. It samples the result at likely times, and bisects between samples that differ.
 
 // Samples are limited, because they are expensive. Running a command changes the rest of the run,
-// so each sample needs a rerun, or a copy of all simulated machines.
+// so each sample needs a rerun, or a copy of all simulated machines. A scan is cheaper: it polls
+// throughout one rerun, but only tells at which times to take samples.
 const (
 	// maxSamples limits the bisection. A result that contains a clock differs in every sample.
 	maxSamples = 1000

@@ -82,7 +82,7 @@ func (p *Prompt) addResultToHistory(text string, passed bool, before []string) {
 	}
 	if slices.ContainsFunc(lines, func(l savedLine) bool { return l.text != "" }) {
 		p.addToHistory(before...)
-		p.tracker.mark(p.runner.Record()) // so that the next line does not repeat them
+		p.tracker.mark(p.runner.Record()) // the next line saves only newer observations
 	}
 	p.history = append(p.history, lines...)
 }
@@ -113,6 +113,7 @@ func (p *Prompt) linesFor(line savedLine, step *suite.Step, passed bool, seen li
 			}
 			p.recordAnswers(&line, seen)
 		} else if len(seen.step.Outputs) > 0 && !strings.HasPrefix(step.Text, "!") || step.Background {
+			// commandLine does not match a line that begins with "?" or "!".
 			line.note = `not checked: the line has "any", "?", "&" or a condition`
 		}
 	case *suite.Expect:

@@ -31,7 +31,8 @@ const (
 	repeatTrial
 	// finalTrial runs the file as it is saved.
 	finalTrial
-	// noAnswers is the suite without checks of answers, for "save --once".
+	// noAnswers is the suite without checks of answers. It is saved before the trials begin, and is
+	// the only trial of "save --once".
 	noAnswers
 )
 

@@ -46,8 +46,8 @@ func (p *Prompt) printError(err error) {
 		return
 	}
 	for i, text := range texts {
+		// Show the place of a mistake, unless it is the only one and at the start of the line.
 		if len(mistakes) > 0 && mistakes[i].Source != "" && (mistakes[i].Col > 1 || len(texts) > 1) {
-			// The excerpt would add nothing to a single mistake at the start of the line.
 			p.print(strings.Split(mistakes[i].Excerpt(), "\n")...)
 		}
 		p.print("error: " + text)
@@ -133,8 +133,9 @@ func (p *Prompt) printStep(s record.Step) {
 	if !hasResult || !shown {
 		return
 	}
-	p.flushNotices(0)                                      // what happened before the result comes first
-	if p.result != nil && p.result.pipe.captureOutput(s) { // the line's pipe, if any, takes the output
+	p.flushNotices(0) // what happened before the result comes first
+	// If the line has a shell pipe, that takes the output. captureOutput accepts a nil pipe.
+	if p.result != nil && p.result.pipe.captureOutput(s) {
 		return
 	}
 	background := strings.HasSuffix(strings.Join(strings.Fields(s.Text), " "), " &")
