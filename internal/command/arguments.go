@@ -113,7 +113,7 @@ func findFlag(spec *app.Spec, text string) *app.Flag {
 }
 
 // isRest reports whether a parameter takes the rest of the line, as several words of text or as one
-// value (see takesLine).
+// value.
 func isRest(p app.Param) bool { return p.Repeated && p.Kind == app.Text || takesLine(p) }
 
 // takesLine reports whether a parameter takes the rest of the line as one value: another command

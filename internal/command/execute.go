@@ -103,7 +103,7 @@ type Rendering struct {
 type Executor struct {
 	// Table and Live must be set before the first line runs.
 	Table *Table
-	Live  Live // supplies completions that change at run time, such as files
+	Live  Live // supplies completions that change at run time, such as members
 	// AllowCode lets all remote callers run commands that take code. See also WithTrust.
 	AllowCode bool
 	// Done, if not nil, is called after each line, except empty and quiet ones.

@@ -13,8 +13,8 @@ import (
 
 // This file splits the text that a user has typed into commands, and runs them. Two modes change
 // how text is read. In a conversation, each line is sent as a chat message. In code mode, each line
-// is Go code. A mode is stored as the name of the command that gets each line, such as eval. In
-// both, a line that begins with / is a command. If Session.Language is set, that handles all text
+// is Go code. In both, a line that begins with / is a command. A mode is stored as the name of the
+// command that gets each line, such as eval. If Session.Language is set, that handles all text
 // instead.
 
 // Unfinished reports whether a command continues in the next line: a quote is open, or the text
@@ -37,7 +37,8 @@ func (s *Session) Lacks(text string) bool {
 	}
 	_, err := s.Engine.Commands().Parse(text)
 	usage, wrong := errors.AsType[*command.UsageError](err)
-	// The parser reports a missing argument at a column after the end of the text.
+	// The parser reports a missing argument at a column after the end of the text. An error with a
+	// Cause is about a value that is wrong, not missing.
 	return wrong && usage.Cause == nil && s.CodeMode() == "" && usage.Col > len(text)
 }
 

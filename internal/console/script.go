@@ -22,7 +22,7 @@ const maxScriptLine = 1 << 20
 
 // nestedError is the error of a command that another command ran, such as a line of a script. It
 // hides the cause from errors.As, because a mistake in the inner line is not a mistake in the outer
-// one.
+// one. nestedResult creates it.
 type nestedError struct {
 	err  error
 	quit bool // whether the inner command also asked to quit
