@@ -16,7 +16,7 @@ import (
 
 // counterCalls has the calls for eventfd and timerfd.
 var counterCalls = Table{
-	unix.SYS_EVENTFD:         Supported(withFlags(1, 0, (*Process).eventfd)),
+	unix.SYS_EVENTFD:         Supported(withFlags(1, noFlags, (*Process).eventfd)),
 	unix.SYS_EVENTFD2:        Supported((*Process).eventfd),
 	unix.SYS_TIMERFD_CREATE:  Supported((*Process).timerfdCreate),
 	unix.SYS_TIMERFD_SETTIME: Partial((*Process).timerfdSettime, "no `TFD_TIMER_CANCEL_ON_SET`"),

@@ -69,9 +69,9 @@ func (p *Process) file(fd uint64) *machine.File {
 // the program writes through mmap reaches the simulated disk only lazily, so this first stores
 // those pages.
 //
-// A snapshot of the simulation stores the dirty pages of all files, and must not change the run. So
-// no result may depend on whether a page was stored yet. On a disk that is nearly full, the pages
-// of any file can affect the result, so then all are stored.
+// A running simulation can be copied. That stores the dirty pages of all files, and must not change
+// the run. So no result may depend on whether a page was stored yet. On a disk that is nearly full,
+// the pages of any file can affect the result, so then all are stored.
 func (p *Process) fileForIO(fd uint64) *machine.File {
 	const nearlyFull = (1 << 30) / machine.PageSize // 1 GiB
 	f := p.file(fd)

@@ -12,7 +12,7 @@ import (
 )
 
 var inotifyCalls = Table{
-	unix.SYS_INOTIFY_INIT:      Supported(withFlags(0, 0, (*Process).inotifyInit)),
+	unix.SYS_INOTIFY_INIT:      Supported(withFlags(0, noFlags, (*Process).inotifyInit)),
 	unix.SYS_INOTIFY_INIT1:     Supported((*Process).inotifyInit),
 	unix.SYS_INOTIFY_ADD_WATCH: Partial((*Process).addWatch, "only changes by programs"),
 	unix.SYS_INOTIFY_RM_WATCH:  Supported((*Process).removeWatch),

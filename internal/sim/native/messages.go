@@ -92,7 +92,8 @@ func (p *Process) sendPackets(s socket, whole machine.Packet, control []controlM
 
 func (p *Process) sendPacket(s socket, packet machine.Packet) machine.Errno {
 	const maxUnfragmented = ethernetMTU - 28 // the headers of IP and UDP
-	if len(packet.Data) > maxUnfragmented && s.options.forbidsFragments() && p.Machine.InterfaceOf(packet.To.Addr()) == 0 {
+	const otherMachine = 0                   // no interface of this one has the address
+	if len(packet.Data) > maxUnfragmented && s.options.forbidsFragments() && p.Machine.InterfaceOf(packet.To.Addr()) == otherMachine {
 		p.Ignores("IP_MTU_DISCOVER and a packet above the MTU")
 	}
 	return s.SendPacket(packet)

@@ -114,8 +114,8 @@ func (p *Process) unixControlMessages(s socket, m machine.Message, room, flags u
 	for _, passed := range m.Passed {
 		const fdSize = 4
 		fits := unix.CmsgLen(fdSize*(len(fds)+1)) <= left
-		belowLimit := func() bool { return Try(func() { p.needDescriptors(1) }) == 0 } // RLIMIT_NOFILE
-		if !fits || !belowLimit() {
+		// needDescriptors fails at RLIMIT_NOFILE. Try keeps that from failing the whole call.
+		if !fits || Try(func() { p.needDescriptors(1) }) != 0 {
 			break
 		}
 		f, _ := passed.State.(*openFile)

@@ -19,7 +19,8 @@ const (
 // each function. An edit names a file of the standard library, a text in it, and the code that goes
 // before, after or in place of that text. The code stays on the same line, so that line numbers in
 // stack traces remain right. Times says how often the text must occur. Each goroutine belongs to a
-// group, which stands for a process.
+// group, which stands for a process. A group has one of three roles: a peer, the coordinator of the
+// test, or the shared group, which has init, main, and the goroutines that they have started.
 var edits = []stdlib.Edit{
 	// The whole program runs in one synctest bubble, which provides virtual time.
 	change(proc, "\tif gp.bubble != nil {\n\t\tsystemstack(", "\tif gp.bubble != nil && gp.bubble != &seededBubble {\n\t\tsystemstack("),
@@ -37,7 +38,7 @@ var edits = []stdlib.Edit{
 	after("runtime/runtime2.go", "\tbubble  *synctestBubble", "; seeded seededG"),
 	before(proc, "\tnewg.trackingSeq = uint8(", "seededInitGoroutine(newg, callergp, parked);"),
 	after(proc, "func runqput(pp *p, gp *g, next bool) {", "if gp.seeded.needsTurn && seededOnReady(gp) { return }"),
-	after(proc, "func park_m(gp *g) {", "passes := seededOnPark(gp)"),
+	after(proc, "func park_m(gp *g) {", "passes := seededOnPark(gp)"), // whether gp gives up the turn
 	before(proc, "execute(gp, true) // Schedule it back", "gp.seeded.needsTurn = false;"),
 	after(proc, "\n\tif bubble != nil {\n\t\tbubble.decActive()\n\t}", "; if passes { seededQueueAndPass(nil, true) }"),
 	after(proc, "\tmcall(park_m)", "; seededAfterPark(gp)"),
@@ -72,6 +73,7 @@ var edits = []stdlib.Edit{
 	after(chans, "func chanrecv1(c *hchan, elem unsafe.Pointer) {", "seededBeforeChanOp(c, -1)"),
 	after(chans, "\tchansend(c, elem, true, sys.GetCallerPC())", "; seededAfterChanOp(c)"),
 	after(chans, "\tchanrecv(c, elem, true)", "; seededAfterChanOp(c)"),
+	// An idle goroutine of a shared pool may outlive its peer, and then joins the sending peer.
 	after(chans, "func send(c *hchan, sg *sudog, ep unsafe.Pointer, unlockf func(), skip int) {", "seededAdoptWorker(c, sg.g)"),
 	change(chans, "chansend(c, elem, false, sys.GetCallerPC())", "seededAfterTryChanOp(c, 1, chansend(c, elem, false, sys.GetCallerPC()))"),
 	change(chans, "return chanrecv(c, elem, false)", "ok, received := chanrecv(c, elem, false); return seededAfterTryChanOp(c, -1, ok), received"),
@@ -93,7 +95,7 @@ var edits = []stdlib.Edit{
 	after(timers, "\t\tgp.bubble = nil", "; gp.seeded.simulated = false"),
 	change(timers, "if gp.preemptStop {", "if gp.preemptStop && !gp.seeded.simulated {"),
 	after(timers, "func time_runtimeNow() (sec int64, nsec int32, mono int64) {", "if getg().seeded.simulated { return seededNow() }"),
-	after(timers, "next = t.when + t.period*(1+delay/t.period)", "; next = t.group.hurried(next)"),
+	after(timers, "next = t.when + t.period*(1+delay/t.period)", "; next = t.group.hurried(next)"), // see Group.Hurry
 	change(timers, "gp.sleepWhen = when", "gp.sleepWhen = seededDeadline(when)"),
 	change(timers, "t.modify(when, period, f, arg, 0)", "t.modify(seededDeadline(when), period, f, arg, 0)"),
 	change(timers, "return t.reset(when, period)", "seededAdoptTimer(&t.timer); return t.reset(seededDeadline(when), period)"),
@@ -118,7 +120,7 @@ var edits = []stdlib.Edit{
 	// What a program sees of the machine.
 	after("runtime/debug.go", "func NumCPU() int {", "return 4"),
 
-	// Whether a file has O_SYNC. Only a worker sets it.
+	// Whether a file has O_SYNC. Only workerEdits set it.
 	before("os/file_unix.go", "\tappendMode ", "seededSyncs bool;"),
 	before("os/file_windows.go", "\tappendMode ", "seededSyncs bool;"),
 
@@ -204,7 +206,7 @@ var workerEdits = []stdlib.Edit{
 	change("os/exec.go", "return startProcess(name, argv, attr)", "return seededTrackProcess(startProcess(name, argv, attr))"),
 	before("os/exec.go", "\treturn p.wait()", "defer runtime.SeededAddChildren(-1);"),
 	after("os/exec/exec.go", "func (c *Cmd) Wait() error {", // the subprocess waits for the goroutine that copies its input
-		"if _, direct := c.Stdin.(*os.File); c.Stdin != nil && !direct { runtime.SeededDisturb() }"),
+		"if _, direct := c.Stdin.(*os.File); c.Stdin != nil && !direct { runtime.SeededDisturb() }"), // marks the run as not deterministic
 	after("net/fd_posix.go", "func (fd *netFD) setAddr(laddr, raddr Addr) {",
 		"if s := runtime.SeededSystemOfCaller(); s != nil && !runtime.SeededInSharedGroup() { s.AtExit(fd.pfd.Close) }"),
 	after("net/sock_posix.go", "\t\"os\"", `; "runtime"`),

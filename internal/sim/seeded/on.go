@@ -24,8 +24,9 @@ func Suspend() (resume func()) {
 	return runtime.SeededSuspend().Resume
 }
 
-// Run resumes a program that Suspend has stopped, and calls f in the group g and in virtual time.
-// It returns when f does, with a summary of the order in which goroutines ran.
+// Run calls f in the group g and in virtual time. Call it between Suspend and resume: the stopped
+// program continues while f runs. It returns when f does, with a summary of the order in which
+// goroutines ran.
 func Run(g Group, f func()) (o Order) {
 	o.Turns, o.Sum, o.Disturbed = runtime.SeededRun(g.state, f)
 	return o
@@ -61,7 +62,9 @@ func Peer(seed uint64, name string) Group {
 
 // Coordinator returns the group for the code that drives a test. Its goroutines run before those of
 // peers, in the order in which they became runnable. So a run is the same whether a fault is
-// injected by random chaos, or by a "faults" block of the suite that replays it.
+// injected by random chaos, or by a "faults" block of the suite that replays it. Its random streams
+// are reseeded each nanosecond, so they do not depend on earlier draws. With ExactClock, a group
+// sees the virtual time itself, whereas a peer's clock may run ahead of it.
 func Coordinator(seed uint64) Group {
 	return Group{&runtime.SeededGroup{Seed: seed, Period: 1, IsCoordinator: true, ExactClock: true}}
 }
@@ -81,7 +84,8 @@ func (g Group) SetSkew(ahead time.Duration) { g.state.SetSkew(int64(ahead)) }
 // SetFrozen stops the group's goroutines, or continues them.
 func (g Group) SetFrozen(frozen bool) { g.state.SetFrozen(frozen) }
 
-// Hurry shortens the group's sleeps and timeouts by a factor, until End is called.
+// Hurry shortens the group's sleeps and timeouts by a factor, for the rest of its life. It lets a
+// killed peer finish its shutdown sooner.
 func (g Group) Hurry(factor int64) { g.state.Hurry(factor) }
 
 // SkipDiskAfter lets only that many more syncs of the group take virtual time. After them, its
@@ -102,6 +106,6 @@ func (g Group) Goroutines() (all []Goroutine) {
 // End stops the group's goroutines forever. One that holds a lock first runs until it has released it.
 func (g Group) End() { g.state.End() }
 
-// Do calls f with the random numbers of the group. The goroutines that f starts belong to the group, and
-// so do theirs. What a peer does in the coordinator's group does not change its later random numbers.
+// Do calls f with the random numbers of the group. The goroutines that f starts belong to the
+// group, and so do theirs. The caller's own random numbers stay as they are, whatever f draws.
 func (g Group) Do(f func()) { runtime.SeededDoInGroup(g.state, f) }

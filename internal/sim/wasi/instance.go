@@ -182,7 +182,7 @@ func (p *instance) wait() bool {
 			return false
 		}
 	}
-	// Time has passed, so the guest's copies of this state may be out of date.
+	// If the process has paused, the guest's copies of this state may be out of date.
 	p.renewRandom()
 	p.writeSchedulingState()
 	p.put32(foundAt, found, 0)

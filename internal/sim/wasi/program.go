@@ -164,7 +164,7 @@ func (p *instance) load(n int) {
 	if p.parts[n] != nil {
 		return
 	}
-	p.Unwatched(func() {
+	p.Unwatched(func() { // so that a slow compilation is not taken for an endless loop
 		part, err := p.program.part(p.Context(), n)
 		if err == nil {
 			err = p.instantiatePart(n, part, p.module)

@@ -75,7 +75,7 @@ func (p *instance) takeClock() {
 
 func (p *instance) randomGet(arg []uint64) uint64 {
 	buffer, size := arg[0], arg[1]
-	if size == wasm.LoadSize { // a request to compile the function with that number; see wasm.Usage
+	if size == wasm.LoadSize { // buffer is the number of a function to compile; see wasm.Usage
 		p.load(int(buffer))
 	} else {
 		p.Random(p.bytes(buffer, size))
@@ -113,7 +113,8 @@ func (p *instance) writeSchedulingState() {
 }
 
 // stall implements the fault that pauses one goroutine. The guest calls it before a lock or a file
-// operation, with its call stack, and learns for how long it must sleep there.
+// operation, with its call stack, and learns for how long it must sleep there. visits says how
+// often goroutines have come to that site, and call is an index of machine.StallCalls.
 func (p *instance) stall(arg []uint64) uint64 {
 	goroutine, visits, call, stack, count, out := arg[0], arg[1], arg[2], arg[3], arg[4], arg[5]
 	pause := p.Visit(goroutine, p.siteOf(p.bytes(stack, 8*count)), visits, call)

@@ -80,7 +80,7 @@ func (*instance) fchmod(f *machine.File, arg []uint64) uint64 {
 }
 
 func (p *instance) lock(f *machine.File, arg []uint64) uint64 {
-	family, lockType := arg[1], arg[2]
+	family, lockType := arg[1], arg[2] // the family tells the locks of flock from those of fcntl
 	return errnos[p.Lock(f, machine.WholeFile(family, lockType))]
 }
 
@@ -98,7 +98,8 @@ func (p *instance) pipe(arg []uint64) uint64 {
 }
 
 // mmap begins a mapping. The guest allocates the memory itself, and passes its address and size.
-// requested is the size that the program has asked for, which may be larger.
+// requested is the size that the program has asked for, which may be larger: etcd maps 10 GiB, but
+// a guest has only 4 GiB.
 func (p *instance) mmap(f *machine.File, arg []uint64) uint64 {
 	at, size, requested, offset := arg[1], int64(arg[2]), int64(arg[3]), int64(arg[4])
 	errno := f.CheckMap()
@@ -155,6 +156,8 @@ func (p *instance) nextSignal([]uint64) uint64 {
 	return uint64(rotateSignal(p.NextSignal().Number, toWASI))
 }
 
+// wantSignal notes what the program does with a signal. how is 0 for the default, 1 to receive it,
+// and 2 to ignore it.
 func (p *instance) wantSignal(arg []uint64) uint64 {
 	signal, how := int32(arg[0]), int32(arg[1])
 	p.WantSignal(rotateSignal(signal, toLinux), how)

@@ -5,7 +5,8 @@ import "slices"
 // Go's compiler turns a function into a row of segments in one loop. Each jump stores its target in
 // localPC, and returns to the head of that loop, where a table leads to the segment. So wazero must
 // assume that any segment can follow any other, and its machine code moves all variables at each
-// jump. optimize restores direct jumps and real loops, and runs the other passes.
+// jump. optimize restores direct jumps and real loops, and runs the other passes. Meanwhile, the
+// code has pseudo-instructions such as opJump; see instruction.go.
 
 // segment is a part of a function that jumps enter only at its beginning.
 type segment struct {

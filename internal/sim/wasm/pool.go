@@ -149,7 +149,11 @@ func (m *Module) pooled(n int, addresses []int, pool int) []byte {
 
 // pooledStub returns a placeholder for a function of a core. It asks the host to compile the real
 // function, through the import with the index load, and then calls it. The slot at pool has the
-// address of that function.
+// address of that function. In Go, the stub would be:
+//
+//	index := upperHalf(slot)
+//	load(index-FirstEntry, LoadSize)
+//	return table[index](localPC)
 func pooledStub(load, pool int) []byte {
 	const index = 1        // the variable with its place in the table
 	w := writer{1, 1, i32} // declares that variable
