@@ -27,7 +27,7 @@ type Binary struct {
 	Program string // the import path of its main package
 
 	file string
-	info *debug.BuildInfo // nil if it is unknown, which only Self allows
+	info *debug.BuildInfo // nil if it is unknown, but never after ReadBinary
 }
 
 // ReadBinary returns nil if a file is not a program in Go.
@@ -125,7 +125,8 @@ func lineTables(program []byte) iter.Seq[[]byte] {
 
 // module returns the directory of a module in which the program can be built, or "". It prefers the
 // directory where the binary was built. Then it tries the directories in near, and their parents.
-// For a program from a dependency, it first looks there for a module that requires it.
+// For a program from a dependency, it first looks in near and its parents for a module that
+// requires it, and then, unless that dependency was replaced, only in the module cache.
 func (b *Binary) module(ctx context.Context, near ...string) string {
 	var places []string
 	if b.info != nil {

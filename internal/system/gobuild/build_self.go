@@ -99,7 +99,7 @@ func (b Builder) shortcut(ctx context.Context, key string, built time.Time, t Ta
 		}
 		_ = os.Chtimes(label, time.Time{}, time.Now()) // later edits do not concern this binary
 	}
-	p, err := b.hold(ctx, file)
+	p, err := b.hold(ctx, file)      // locks it against deletion
 	if err == nil && !exists(file) { // another process has just deleted it
 		p.Close()
 		return nil

@@ -35,7 +35,7 @@ type Order struct {
 
 // Report is a message from a keeper to its parent. Each order gets one as its answer. The end of a
 // program causes another one with Done set, or two for a Client: one when its first process exits,
-// and one when no process is left.
+// and one when no process is left. Only the last can have Idle.
 type Report struct {
 	Errno syscall.Errno // why the program did not start
 	Done  bool
@@ -106,8 +106,8 @@ func number(text string) int {
 // sizeWidth is the number of bytes for the size of a message.
 const sizeWidth = 10
 
-// send writes a message: its size, and then a line of quoted texts for each list. The encoders of the standard
-// library all need package reflect.
+// send writes a message: its size, and then a line of quoted texts for each list. The encoders of
+// the standard library all need package reflect, which would delay a keeper's start; see doc.go.
 func send(w io.Writer, lists ...[]string) error {
 	message := bytes.Repeat([]byte(" "), sizeWidth)
 	for _, list := range lists {

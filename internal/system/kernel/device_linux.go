@@ -240,7 +240,7 @@ func (d *Device) addIFB(c *conn, t *htbTree, sent bool) error {
 	}
 	_ = netlink.LinkSetIP6AddrGenMode(link, nl.IN6_ADDR_GEN_MODE_NONE) // fails without IPv6
 	c.addTree(link.Index)
-	if !sent {
+	if !sent { // only received packets are diverted as copies; see discardChain
 		c.addDiscard(d.link.Attrs().Index)
 	}
 	if err := cmp.Or(c.flush(), netlink.LinkSetUp(link)); err != nil {

@@ -146,8 +146,9 @@ func (t *htbTree) leaf(spec leafSpec) filterResult {
 	case spec.delay != netemDelay{}: // only a delay, so the key is complete
 	case spec.link.BytesPerSecond == 0:
 		return filterResult{}
-	// TCP would fill a queue of any size, and the packets that wait still arrive after a partition
-	// or a kill. So its leaves get a limit in bytes, too.
+	// Only the link limits the packets from here on. TCP would fill a queue of any size, and the
+	// packets that wait still arrive after a partition or a kill. So its buckets get a limit in
+	// bytes, too.
 	case spec.traffic.tcp():
 		at.buckets, s.room = t.buckets, spec.link.Room()
 	default:

@@ -94,7 +94,7 @@ func (l *Namespaces) announce(ctx context.Context, p, moved *peer, old netip.Add
 	if err == nil && p.router != nil {
 		err = batch(ctx, "ip", l.Namespace(p.name), []string{neighbour(moved.addr(), lanMAC, "eth0")})
 	}
-	if err == nil && p.silent {
+	if err == nil && p.silent { // its silence must cover the new address, too
 		err = l.silence(p.name)
 	}
 	return err

@@ -71,7 +71,7 @@ func (l *Namespaces) resetRouter(ctx context.Context, p *peer, move bool) error 
 			return err
 		}
 	}
-	p.router.resets++
+	p.router.resets++ // the new rules use another conntrack zone, which has no mappings
 	if err := l.loadRules(ctx, p, moves); err != nil {
 		return err
 	}
@@ -111,5 +111,6 @@ func (l *Namespaces) edge(p *peer) (ns, dev string) {
 // routerNamespace returns the name of the namespace of a peer's router. No peer's name has a comma.
 func (l *Namespaces) routerNamespace(p *peer) string { return l.Namespace(p.name) + ",router" }
 
-// publicMask has the bits that all public addresses of one router share.
+// publicMask has the bits that all public addresses of one router share. They differ only in the
+// low six bits of the second byte; see nat.PublicAddr.
 var publicMask = netip.MustParseAddr("255.192.255.255")

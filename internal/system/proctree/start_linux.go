@@ -147,8 +147,9 @@ func (k *keptTree) closeOutputs() {
 }
 
 // watch reads the reports of the keeper until the tree is gone. A report with Done has the
-// program's exit status, and closes t.done. Any other answers a signal. The last has Idle: no
-// process is left, so t.gone is closed, and the keeper is kept for another program.
+// program's status, and the first one closes t.done. Any other answers a signal. The reports end
+// with one that has Idle, and then spare gets the keeper for another program, or else with the
+// keeper's exit. Then t.gone is closed.
 func (k *keptTree) watch(t *Tree, spare *Spare) {
 	// finishing waits for the output in the background, so that signals are still answered.
 	var finishing sync.WaitGroup
