@@ -122,7 +122,7 @@ func reportAt(output []string, at int, peers []string) record.FailureKind {
 	}
 	for i, before := range slices.Backward(output[:at]) {
 		rust := rustPanic().FindStringSubmatch(before)
-		messageFollows := rust != nil && rust[message] == ""
+		messageFollows := len(rust) > message && rust[message] == ""
 		if messageFollows && i == at-1 {
 			return withLocation(Symptom("panic "+line, peers), rust[location])
 		}
