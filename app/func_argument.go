@@ -35,11 +35,11 @@ func newArgument(p *Param, t reflect.Type, variadic bool) (*funcArgument, error)
 	switch base := valuetext.WithoutPointers(t); {
 	case base.Kind() == reflect.Struct && base.ConvertibleTo(reflect.TypeFor[Member]()):
 		a.kind, a.example = MemberName, "alice"
-	// A bool type that parses its own text stays a Word. Only such a type has no example.
+	// An empty example marks a bool type that parses its own text. Such a type stays a Word.
 	case base.Kind() == reflect.Bool && example != "":
 		a.kind = Bool
 	}
-	p.Exact = valuetext.FormFor(t) // how variables are spelled for it, such as bytes(hex:ff01)
+	p.Exact = valuetext.FormFor(t) // how a suite's variable is written into this argument, such as bytes(hex:ff01)
 	// The caller has set Repeated if the command's usage text ends in a word such as TEXT... The
 	// rest of the line is then one value, so single words cannot be checked.
 	if p.Repeated && !variadic {
@@ -106,8 +106,8 @@ func setMember(v reflect.Value, word string, env *Env) error {
 	}
 	members := env.Members()
 	if name, _, isAddress := strings.Cut(word, "@"); isAddress {
-		// Without membership, any name@host:port may be a peer. The search below goes backward, so
-		// this entry is only the fallback.
+		// An unknown name@host:port is accepted, because a peer may run without membership. The
+		// search below goes backward, so a known member wins.
 		members = slices.Concat([]Member{{ID: word, Name: name}}, members)
 	}
 	for _, m := range slices.Backward(members) {

@@ -83,10 +83,10 @@ func (r *Run) Timeline(failure Explanation) (out Timeline) {
 	return out
 }
 
-// selectShown returns the changes and the faults to show together. These are the faults since the
-// first change, or faults.Latest if that has at least as many. If there are too many faults, it
-// keeps only the latest, and drops changes from before those. Corruptions are shown even if they
-// are older, because they are permanent.
+// selectShown returns the changes and the faults to show together, so that no change appears without
+// the faults that may have caused it. Usually the latest few faults are enough. If more were active
+// since the first change, it shows those. If they are too many, it keeps only the latest, and drops
+// changes from before them. Corruptions are shown even if they are older, because they are permanent.
 func selectShown(changes []Part, faults Faults) ([]Part, Faults) {
 	latest := faults.Latest()
 	between := slices.DeleteFunc(slices.Clone(faults), func(e Episode) bool { return len(changes) == 0 || e.To < *changes[0].At })
@@ -206,9 +206,8 @@ func (r Reading) uncertaintyRemark() string {
 // describeChanges returns a line for each change at these peers. It omits restless fields, a peer's
 // first reading, and missing answers that a fault explains.
 func (s States) describeChanges(peers []string, faults Faults) (out []Part) {
-	// begun has the peers with an earlier reading. lacked has those that last gave no answer,
-	// without a fault to explain it. In contrast, t.Fresh is set after any missing answer.
-	begun, lacked := map[string]bool{}, map[string]bool{}
+	// wasSilent has the peers that last gave no answer, without a fault to explain it.
+	hasEarlierReading, wasSilent := map[string]bool{}, map[string]bool{}
 	for _, t := range s.Transitions {
 		if !slices.Contains(peers, t.Peer) || t.Value == "" && faults.explainSilence(t.Peer, t.At) {
 			continue
@@ -216,14 +215,14 @@ func (s States) describeChanges(peers []string, faults Faults) (out []Part) {
 		text := phrase.JoinFirst(phrase.Each(s.Notable(t), Difference.String), fieldsShown, "; ")
 		if t.Value == "" {
 			text = t.text()
-		} else if t.Fresh && (text != "" || lacked[t.Peer]) {
+		} else if t.Fresh && (text != "" || wasSilent[t.Peer]) { // the first answer after any missing one
 			text = "now answers " + t.text()
 		}
-		if text != "" && begun[t.Peer] {
+		if text != "" && hasEarlierReading[t.Peer] {
 			text += t.uncertaintyRemark()
 			out = append(out, Part{At: &t.At, Text: fmt.Sprintf("%-*s  %s", maxNameWidth(peers), t.Peer, text)})
 		}
-		begun[t.Peer], lacked[t.Peer] = true, t.Value == ""
+		hasEarlierReading[t.Peer], wasSilent[t.Peer] = true, t.Value == ""
 	}
 	return out
 }

@@ -3,21 +3,25 @@ package wasm
 import "slices"
 
 // This file is a pass that removes bounds checks from accesses to a function's stack frame. Go's
-// compiler reloads the stack pointer after each call, so wazero repeats these checks. But a
-// goroutine's stack moves only while its functions are unwound. So this pass computes the lowest
-// address of the frame once, in a new variable called base, and reads the highest address. Then
-// wazero knows that all addresses between them are valid. base includes room for one return address
-// below the frame. The pass works on segments, which are runs of code that jumps enter only at the
-// beginning.
+// compiler reloads the stack pointer after each call, so wazero repeats these checks.
+//
+// To switch goroutines on WebAssembly, Go returns from all their functions. Later it calls them
+// again, and localPC tells each where to continue. A stack moves only in between, so a frame keeps
+// its address from a function's entry to its return. This pass therefore computes the lowest address
+// of the frame once, in a new variable called base, and reads the highest address. Then wazero knows
+// that all addresses between them are valid. base is one return address below the frame.
+//
+// The pass works on segments, which are runs of code that jumps enter only at the beginning.
 
 // rebaseFrame rewrites all segments to use the variable base, and writes the code that sets it. It changes
 // nothing and returns false if the function uses the stack pointer in an unusual way.
 func (f *funcRewriter) rebaseFrame(base int) bool {
-	first := frameRebaser{Module: f.Module, base: base} // the first segment makes room for the frame
-	if !first.run(f.segments[0].code) {
+	// The first segment makes room for the frame, so a trial run of it measures the frame's size.
+	trial := frameRebaser{Module: f.Module, base: base}
+	if !trial.run(f.segments[0].code) {
 		return false
 	}
-	size := -first.end() // the stack grows downwards
+	size := -trial.end() // the stack grows downwards
 	// Between segments, the stack pointer must be at the bottom of the frame.
 	unbalanced := func(sp int) bool { return sp != returnAddressSize }
 	all, highest := slices.Clone(f.segments), 0

@@ -27,7 +27,7 @@ func (c *Crew) InterruptStart(ctx context.Context, name string, after time.Durat
 		if err := c.awaitStart(ctx, i); err != nil {
 			return err
 		}
-		return c.rejoin(ctx, name, init, after) // extends the timeout, so that the kill comes first
+		return c.rejoin(ctx, name, init, after) // adds the delay to its timeout, so that the kill comes first
 	})
 }
 
@@ -42,8 +42,8 @@ func (c *Crew) InterruptStop(name string, after time.Duration, how chaos.KillOpt
 }
 
 // interrupt calls run, which performs a start or a stop, and kills the instance if run has not
-// returned after the delay. With how.Writing, it first stalls a goroutine at a file change. That
-// goroutine's work is unfinished, so the kill then happens even if run has succeeded.
+// returned after the delay. With how.Writing, it first stalls one of the peer's goroutines where
+// that changes a file. Its work is unfinished, so the kill then happens even if run has succeeded.
 func (c *Crew) interrupt(
 	i *instance, phase chaos.Phase, after time.Duration, how chaos.KillOptions, run func() error,
 ) (hit bool, err error) {

@@ -26,7 +26,7 @@ func inProgram(then ...seccomp.Filter) seccomp.Filter {
 }
 
 // loaderFilter covers the time before Go's runtime starts. The dynamic loader must read real files, but
-// the constructors of C libraries must not change any, or open a socket.
+// the constructors of C libraries must not change any, open a socket, or start a thread.
 func loaderFilter() seccomp.Filter {
 	const changes = unix.O_ACCMODE | unix.O_CREAT | unix.O_TRUNC
 	return slices.Concat(
@@ -51,7 +51,8 @@ func loaderFilter() seccomp.Filter {
 func guestFilter(trusted uint32, filesAt uint64) seccomp.Filter {
 	const alignment = 32 // the trusted function makes its call within its first 32 bytes
 	const kinds = unix.MAP_ANONYMOUS | unix.MAP_SHARED
-	// These test the first argument, an address, against both ranges that can hold mapped files.
+	// These test the first argument, an address, against both ranges that can hold mapped files: the
+	// one at filesAt, and a larger one after the header, for files that do not fit into the first.
 	inMappedFile := slices.Concat(
 		seccomp.IfWithin(filesAt, slot.FilesSize, seccomp.Trap), seccomp.IfWithin(wire.HeaderAt, native.RegionsSize, seccomp.Trap))
 	return seccomp.Only64Bit(
