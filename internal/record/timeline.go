@@ -83,10 +83,10 @@ func (r *Run) Timeline(failure Explanation) (out Timeline) {
 	return out
 }
 
-// selectShown returns the changes and the faults to show together, so that no change appears without
-// the faults that may have caused it. Usually the latest few faults are enough. If more were active
-// since the first change, it shows those. If they are too many, it keeps only the latest, and drops
-// changes from before them. Corruptions are shown even if they are older, because they are permanent.
+// selectShown tries to show changes together with the faults that may have caused them. Usually the
+// latest few faults are enough. If more were active since the first change, it shows those. If they
+// are too many, it keeps only the latest, and drops changes from before them, down to leastChanges.
+// Corruptions are shown even if they are older, because they are permanent.
 func selectShown(changes []Part, faults Faults) ([]Part, Faults) {
 	latest := faults.Latest()
 	between := slices.DeleteFunc(slices.Clone(faults), func(e Episode) bool { return len(changes) == 0 || e.To < *changes[0].At })

@@ -96,7 +96,7 @@ func Run(ctx context.Context, coordinator grpc.ClientConnInterface, c Config) er
 		return err
 	}
 	c.Hello.Os, c.Hello.Arch, c.Hello.Files = runtime.GOOS, runtime.GOARCH, c.files()
-	// A restricted supervisor runs only the program that its owner has named, and takes no files.
+	// A restricted supervisor takes no files: it runs only peerlab, or a program that its owner names.
 	c.Hello.TakesCopies = !c.Hello.GetRestricted()
 	if c.Container {
 		c.Hello.Hostname, _ = os.Hostname() // "" after an error

@@ -247,7 +247,7 @@ func (c *Crew) warnOfAllMissed() {
 func (c *Crew) warnOfMissed(p *peer) {
 	at := []string{p.Name}
 	switch {
-	case p.dropped > 0: // storing stopped at the limit, so counted is that limit
+	case p.dropped > 0: // counted is how many events fit within KeepEvents and keepBytes
 		c.warn(record.Incomplete.At(at, "%s exceeded the event limit by %d (limit %d); raise --keep-events",
 			p.Name, p.dropped, p.counted()))
 	case p.lineEvents.neededBudget.refused > 0:
