@@ -71,7 +71,7 @@ func runIn(t *testing.T, form, probe string, args []string) map[string][]string 
 	return files
 }
 
-// TestGuestOutgrowsItsSlot checks that the run goes on with processes, and shows nothing of the first attempt's end.
+// TestGuestOutgrowsItsSlot checks that the run is repeated with processes, and passes.
 func TestGuestOutgrowsItsSlot(t *testing.T) {
 	_, probe := buildProbe(t)
 	much := row{name: "much", steps: "a p write data first; a p map-much"}

@@ -47,7 +47,7 @@ func scanLine(line string, hasLevel bool) map[string]string {
 	var (
 		afterWord  bool // the last token was a plain word, and there are no fields yet
 		endsInPair bool // the last token was a pair
-		inSentence bool // a plain word came right before a first pair, even one that was dropped
+		inSentence bool // a plain word came right before a first pair; stays set if that pair is dropped
 		triedJSON  bool // only the first JSON object of the line is tried
 	)
 	for first := true; s.more(); first = false {

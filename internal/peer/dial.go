@@ -86,7 +86,9 @@ func (c onDemandConn) Invoke(ctx context.Context, method string, args, reply any
 	return conn.Invoke(c.addressed(ctx), method, args, reply, opts...)
 }
 
-func (c onDemandConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+func (c onDemandConn) NewStream(
+	ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption,
+) (grpc.ClientStream, error) {
 	conn, giveBack, err := c.borrow()
 	if err != nil {
 		return nil, err

@@ -20,7 +20,7 @@ import (
 )
 
 // exploreCommand implements "maelstrom explore". It generates the same suite (test script) as
-// "maelstrom test", and simulates it with many seeds to find one that fails.
+// "maelstrom test", and simulates it with many seeds to find a failure.
 type exploreCommand struct {
 	test   testCommand
 	search coordinator.Search

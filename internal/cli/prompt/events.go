@@ -26,8 +26,8 @@ const linesListed = 40
 // can be very many such events.
 func isTraced(e record.Event) bool { return event.TracedVia(e.Event) != "" || e.CapturedOutside() }
 
-// parseEventFilter parses a filter such as "message from=alice". The syntax is that of the suite
-// line "expect WHO event …", but the filter also matches traced events.
+// parseEventFilter parses a filter such as "message from=alice". It has the same syntax as
+// "expect WHO event …" in a suite, but also matches traced events.
 func parseEventFilter(run *record.Run, text string) (func(record.Event) bool, error) {
 	l := words.Line{No: 1, Src: "event " + text}
 	if err := l.Split(nil); err != nil {

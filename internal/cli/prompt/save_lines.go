@@ -118,7 +118,7 @@ func (p *Prompt) linesFor(line savedLine, step *suite.Step, passed bool, seen li
 		}
 	case *suite.Expect:
 		m := expectLine.FindStringSubmatch(step.Text)
-		// A condition that did not become true in time is saved as one that must never be true.
+		// An expectation that has timed out is saved with "never".
 		if !passed && m != nil && action.When == expect.Within && seen.step.Result == record.CheckViolated {
 			timeout := cmp.Or(m[expectTimeout], "5s")
 			line.kind = failedLine

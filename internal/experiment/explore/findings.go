@@ -104,7 +104,7 @@ func (f *Findings) count(r *record.Run) {
 	}
 }
 
-// sometimes returns the entry of f.Sometimes for a line, and adds one if there is none.
+// sometimes returns the entry of f.Sometimes for a line. It creates a missing entry.
 func (f *Findings) sometimes(at record.Place, text string) *Sometimes {
 	i := slices.IndexFunc(f.Sometimes, func(s *Sometimes) bool { return s.Place == at && s.Text == text })
 	if i < 0 {
@@ -168,8 +168,8 @@ func (g *Group) SampleSeed() uint64 {
 	return g.Seeds[0]
 }
 
-// addToGroup adds the failure of a seed to its group, and returns that group. If there is none,
-// failure becomes it.
+// addToGroup adds the failure of a seed to its group, and returns that group. The first failure of
+// its kind begins a new group.
 func addToGroup(groups *[]*Group, seed uint64, failure *Group) *Group {
 	failure.Seeds, failure.smallestSeed = []uint64{seed}, seed
 	return joinGroup(groups, failure)

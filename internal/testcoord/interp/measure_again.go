@@ -64,7 +64,9 @@ func (f *stepRunner) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) e
 }
 
 // checkAgainstBaseline compares the new value of each peer with its limit.
-func checkAgainstBaseline(a *suite.ExpectAgain, baseline, current record.Measure, silent []expect.Sample, slack record.Number) record.Verdict {
+func checkAgainstBaseline(
+	a *suite.ExpectAgain, baseline, current record.Measure, silent []expect.Sample, slack record.Number,
+) record.Verdict {
 	if current.Count > 0 && current.Unit != baseline.Unit {
 		return expect.Uncomparable.Verdict("the unit of %s changed: now %s, earlier %s",
 			a.Name, current.Format(current.Min), baseline.Format(baseline.Min))

@@ -122,6 +122,7 @@ func (w valueWindow) sharesValueFunc() func(other valueWindow) bool {
 		had[s.hash] = true
 	}
 	return func(other valueWindow) bool {
-		return w.countedPast(other) || other.countedPast(w) || slices.ContainsFunc(other.valueHistory, func(s valueSpan) bool { return had[s.hash] })
+		return w.countedPast(other) || other.countedPast(w) ||
+			slices.ContainsFunc(other.valueHistory, func(s valueSpan) bool { return had[s.hash] })
 	}
 }
