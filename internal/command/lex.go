@@ -101,7 +101,7 @@ type lexer struct {
 	pos      int             // the offset of the next byte
 	text     strings.Builder // the text of the current word
 	ends     []int           // the offsets where commands end
-	unclosed bool            // whether a quote is not closed
+	unclosed bool            // whether a quote or a block of code is not closed
 }
 
 // split returns the words. It stops at a comment.

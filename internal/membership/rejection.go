@@ -44,7 +44,7 @@ var (
 	errOnlyOneHasToken = &rejection{reason: "only one of the two peers has a token"}
 	errOtherClock      = &rejection{reason: fmt.Sprintf("its clock differs by more than %s", maxAhead)}
 
-	otherVersion = &rejection{
+	errOtherVersion = &rejection{
 		reason: "it runs another version of peerlab; this group needs " + thisVersion(),
 		answer: "it runs " + thisVersion() + ", but this peer runs another version; use the same version for all peers",
 	}
@@ -67,7 +67,7 @@ func headerMismatch(b []byte) *rejection {
 	case err != nil || !labelled || !strings.HasPrefix(version, "peerlab"):
 		return errNotGossip
 	case version != fmt.Sprintf("peerlab%d", protocol):
-		return otherVersion
+		return errOtherVersion
 	}
 	return errOtherGroup
 }

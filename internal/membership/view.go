@@ -11,7 +11,7 @@ import (
 )
 
 // This file is the view: this peer's own table of the members of its group, which it builds from
-// the reports of hashicorp/memberlist. Each start of a peer is a new "incarnation" with a new ID,
+// the reports of hashicorp/memberlist. Each start of a peer is a new "instance" with a new ID,
 // so several entries can have the same name. One of them "owns" the name, and only that one is
 // shown to users. (SWIM's incarnation numbers are unrelated: they order the rumours about one
 // entry.) An "announcement" is the metadata that a member gossips about itself.
@@ -48,7 +48,7 @@ type view struct {
 	entries map[string]*entry // guarded by mu; by memberlist's name
 	ids     entryIndex        // guarded by mu; by ID; an attacker can reuse an ID
 	names   entryIndex        // guarded by mu; the same entries by the name of their member
-	owners  map[string]*entry // guarded by mu; the incarnation that Members shows for each name
+	owners  map[string]*entry // guarded by mu; the instance that Members shows for each name
 	list    []app.Member      // guarded by mu; what Members returns; nil when out of date
 	changed time.Time         // guarded by mu; when memberlist last reported a change
 	events  []app.MemberEvent // guarded by mu; what update returns
@@ -89,7 +89,7 @@ func (v *view) remove(node string, e *entry) {
 	v.names.remove(e.Name, e)
 }
 
-// members returns one incarnation of each member, oldest first. All readers share the list.
+// members returns one instance of each member, oldest first. All readers share the list.
 func (v *view) members() []app.Member {
 	v.mu.Lock()
 	defer v.mu.Unlock()

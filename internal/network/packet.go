@@ -115,7 +115,7 @@ func (c *memoryPacketConn) ReadFrom(b []byte) (int, net.Addr, error) {
 func (c *memoryPacketConn) take() (packet, error) {
 	p, err := c.PacketQueue.take()
 	if err == nil {
-		err = c.host.awaitThaw(nil)
+		err = c.host.awaitThaw(noCancel)
 	}
 	return p, err
 }
@@ -132,7 +132,7 @@ func (c *memoryPacketConn) WriteTo(b []byte, to net.Addr) (int, error) {
 // fault that has dropped the packet at once, if any. For an Unreachable fault, it also returns an
 // error.
 func (c *memoryPacketConn) sendWith(data []byte, to faultRoute) (droppedBy *Fault, err error) {
-	if err := cmp.Or(c.host.awaitThaw(nil), c.Err()); err != nil {
+	if err := cmp.Or(c.host.awaitThaw(noCancel), c.Err()); err != nil {
 		return nil, err
 	}
 	if fault := to.unreachableFault(); fault != nil {

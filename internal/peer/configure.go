@@ -30,7 +30,7 @@ func (p *Peer) config() Config {
 }
 
 // Configure changes the timings of membership. After an error, nothing has changed. Some fields
-// cannot change while membership runs. They keep their values until Leave, and Configure returns
+// cannot change while membership runs. They keep their values, and Configure returns
 // their names. It does not wait for a running life-cycle step such as init.
 func (p *Peer) Configure(t membership.Tuning) (needsRestart []string, err error) {
 	if err := t.Validate(); err != nil {

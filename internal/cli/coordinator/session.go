@@ -75,7 +75,7 @@ func (f *runFlags) withSession(
 	if !f.interactive.lab {
 		s.display.line, s.std = newStatusLine(std)
 	}
-	if f.interactive.flag() == "" {
+	if !f.interactive.wantsPrompt() {
 		s.display.log = s.std.Err
 	}
 	logs, err := f.openLogsAndSecurity(s.std.Err)

@@ -37,7 +37,7 @@ func (p *Prompt) help(_ context.Context, about string) (string, error) {
 		return "", fmt.Errorf("no help for %q; try \"help lab\"", about)
 	}
 	width := helpWidth
-	if p.out != nil {
+	if p.hasEditor() {
 		_, columns := p.out.Terminal().Size()
 		width = min(width, columns)
 	}

@@ -19,7 +19,6 @@ import (
 
 // This file connects a prompt to live peers, in three situations: "peerlab lab" opens it for
 // experiments, --keep opens it after a failed run, and --step opens it before each step of a suite.
-// p.out is nil unless a person types in the line editor.
 
 // Attach connects the prompt to running peers, for OpenLab, OpenAfterFailure and Step. bootstrap is
 // the address of their bootstrap service. tell receives the steps that the typed lines run.
@@ -44,7 +43,7 @@ func (p *Prompt) OpenLab(ctx context.Context, apps []func() app.App) error {
 	p.closedByUser, p.echo = true, true
 	// The user has seen and dismissed the failures of typed lines. From here on, only invariants
 	// and cleanup blocks decide the exit code, and output bypasses the line editor.
-	if p.out != nil {
+	if p.hasEditor() {
 		p.out = nil
 		p.anyFailed.Store(false)
 	}
@@ -55,12 +54,12 @@ func (p *Prompt) OpenLab(ctx context.Context, apps []func() app.App) error {
 // user closes the prompt. Without a line editor, it only waits until ctx ends.
 func (p *Prompt) OpenAfterFailure(ctx context.Context) {
 	until := "Ctrl-C"
-	if p.out != nil {
+	if p.hasEditor() {
 		until = "Ctrl-D"
 	}
 	peers, _ := p.builtins["peers"].run(p, ctx, "")
 	_, _ = fmt.Fprintf(p.cfg.Out, "\nthe peers keep running until %s; cleanup runs after that\n%s\n", until, peers)
-	if p.out == nil {
+	if !p.hasEditor() {
 		<-ctx.Done()
 	} else {
 		_, _ = p.readLoop(ctx) // the interruption is a normal end
@@ -130,7 +129,7 @@ func (p *Prompt) welcome(apps []func() app.App) {
 	case p.cfg.JSON:
 		p.writeJSON(map[string][]string{"peers": names})
 		return
-	case p.out == nil:
+	case !p.hasEditor():
 		return
 	}
 	_, _ = fmt.Fprintln(p.cfg.Out, suggestions(p.suite, apps)+"\nTab completes, help shows more, and Ctrl-D stops everything.")

@@ -73,7 +73,7 @@ func (p *Prompt) runPipe(ctx context.Context, to *pipe, builtinOutput string) (s
 	for _, line := range lines {
 		input = append(input, phrase.Clean(strings.TrimSuffix(line, "\n"))+"\n"...)
 	}
-	if p.out != nil {
+	if p.hasEditor() {
 		s := console.NewSession(console.SessionConfig{Output: p.out, Interactive: true})
 		return "", s.Pipe(ctx, to.shell, input, p.out.Command())
 	}

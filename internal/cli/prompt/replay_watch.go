@@ -65,7 +65,7 @@ func (r *replayRunner) watch(ctx context.Context, line string) (string, error) {
 
 // scan asks the simulation to poll a line's command throughout one rerun, and returns the times
 // around each change of its answer. ok is false if the line is no plain console command, if the
-// simulation runs without --fast, or if there are too many changes.
+// peers do not share one process, or if there are too many changes.
 func (r *replayRunner) scan(ctx context.Context, peer, line string) (times []time.Duration, ok bool, err error) {
 	command, ok := r.prompt.suite.ConsoleLine(peer, line)
 	if !ok {

@@ -25,7 +25,7 @@ func (p *Prompt) viewOrWatch(ctx context.Context, flag string) (string, error) {
 		return "", fmt.Errorf("unexpected %q; use \"view\" or \"view --watch\"", flag)
 	case replay:
 		return "", errors.New("virtual time is paused, so the view cannot change; try \"next disagreement\"")
-	case p.out == nil || p.piped():
+	case !p.hasEditor() || p.piped():
 		return "", errors.New("\"view --watch\" needs a terminal and cannot be piped; use \"view\"")
 	}
 	screen := p.out.Terminal()

@@ -221,8 +221,7 @@ func (m *shardMerger) addRun(ctx context.Context, g *Group) {
 	if g.Run != nil || m.cfg.Study {
 		return
 	}
-	const abrupt = false // the peers shut down gracefully
-	run, failure, _ := m.run(ctx, g.smallestSeed, m.searchedVariant(), abrupt)
+	run, failure, _ := m.run(ctx, g.smallestSeed, m.searchedVariant(), gracefulEnd)
 	if ctx.Err() == nil && g.reproducedBy(run, failure) {
 		g.takeSample(failure)
 		m.repeat(ctx, g)

@@ -116,8 +116,8 @@ func (m *Model) stopTimer(s *stream) {
 // timeOut handles the expiry of the timer. It sends one segment, to get an acknowledgement. Unless
 // that is a tail loss probe, the congestion window shrinks to one segment.
 func (m *Model) timeOut(s *stream) {
-	// Data that was written meanwhile may still bring an acknowledgement.
 	s.timer = nil
+	// Data that was written meanwhile may still bring an acknowledgement.
 	if s.inTransit > 0 {
 		return
 	}

@@ -75,7 +75,7 @@ func (p *Process) writable(n *inode, at, length int64) int64 {
 	}
 	r := rand.New(rand.NewPCG(p.world.seed^p.Machine.number<<32, n.number<<44^uint64(at)))
 	switch {
-	case r.IntN(4) == 0:
+	case oneIn(r, 4):
 		return 0
 	case room < length:
 		return room

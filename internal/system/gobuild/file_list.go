@@ -21,7 +21,7 @@ func (b *Binary) looseSource() (Source, error) {
 	if dir == "" {
 		return Source{}, errors.New("cannot find the source directory of this program" + advice)
 	}
-	root := firstMatch(withParents(dir), hasGoMod)
+	root := enclosingModule(dir)
 	if root == "" {
 		return Source{}, errors.New("the files of this program are not in a Go module" + advice)
 	}

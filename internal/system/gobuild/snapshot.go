@@ -19,7 +19,7 @@ func (shot Snapshot) Add(ctx context.Context, s Source) {
 	// which are recorded in any case.
 	l, _ := s.list(ctx, Target{})
 	paths := l.paths()
-	if root := firstMatch(withParents(s.Dir), hasGoMod); root != "" {
+	if root := enclosingModule(s.Dir); root != "" {
 		paths = append(paths, filepath.Join(root, "go.mod"), filepath.Join(root, "go.sum"))
 	}
 	for _, path := range paths {

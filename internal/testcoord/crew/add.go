@@ -57,7 +57,7 @@ func (c *Crew) Prepare(name string) error {
 func (c *Crew) newPeer(name string, later bool) *peer {
 	p := &peer{Peer: record.Peer{Name: name, Roster: -1}, awaitsAdd: later, totals: trafficTotals{mu: NewChanMutex()}}
 	p.address = Address{Peer: name}
-	if c.opt.Machine != nil {
+	if !c.startedByHand() {
 		p.machine = c.opt.Machine(name)
 		p.commands = c.opt.Program.Commands(name, p.machine)
 	}

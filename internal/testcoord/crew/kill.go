@@ -13,7 +13,7 @@ import (
 // Kill kills peers. If the machines can lose power, the kill is a power cut, unless how.Process is
 // set.
 func (c *Crew) Kill(_ context.Context, names []string, how chaos.KillOptions) error {
-	if c.opt.Machine == nil {
+	if c.startedByHand() {
 		return errors.New("the coordinator cannot kill a peer it did not start")
 	}
 	return c.eachRunning(names, func(i *instance) error {

@@ -195,7 +195,7 @@ func (c *Crew) launch(ctx context.Context, name string) (*instance, error) {
 	defer func() { <-c.launching }()
 	c.mu.Lock()
 	p := c.peers[name]
-	if c.opt.Machine == nil {
+	if c.startedByHand() {
 		defer c.mu.Unlock()
 		return p.instance, nil
 	}

@@ -159,8 +159,8 @@ func Collision(job, other workload.Job) error {
 	lines := func(j workload.Job) (all []string) {
 		for key := range min(j.KeyCount(), 100) { // the first keys are enough
 			for _, what := range requestsOf[j.Name] {
-				const value, old = 1, 1
-				all = append(all, j.Commands.Line(what, key+1, value, old))
+				const old, value = 1, 1
+				all = append(all, j.Commands.Line(what, key+1, old, value))
 			}
 		}
 		return all
