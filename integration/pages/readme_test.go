@@ -120,15 +120,31 @@ func (s *session) searchRedis(command, want string) {
 		need.Programs(t, "redis-server", "redis-cli")
 		r := *s.reader
 		r.t = t
-		r.checkExit(command, 1, want)
+		checkRedisFailures(t, r.checkExit(command, 1, want))
 	})
+}
+
+// checkRedisFailures checks that each failure of the search is short, names the log that Redis has
+// lost, and does not blame the simulation.
+func checkRedisFailures(t *testing.T, output string) {
+	failures := regexp.MustCompile(`(?m)^\S.*\n(  .*\n)*  mildest fault: .*\n(  .*\n)*`).FindAllString(output, -1)
+	if len(failures) == 0 || strings.Contains(output, "simulated machines") {
+		t.Error("want failures, and no word of what simulated machines lack")
+	}
+	namesLog := regexp.MustCompile(`disk +db: power loss .*appendonly\.aof`)
+	for _, f := range failures {
+		if strings.Count(f, "\n") > 20 || !namesLog.MatchString(f) {
+			t.Errorf("want at most 20 lines that name the log, got\n%s", f)
+		}
+	}
 }
 
 // check runs a command that must succeed.
 func (s *session) check(command, want string) { s.checkExit(command, 0, want) }
 
 // checkExit runs a command to its end, and checks its exit code and any output that the page shows.
-func (r *reader) checkExit(command string, code int, want string) {
+// It returns the output.
+func (r *reader) checkExit(command string, code int, want string) string {
 	r.commands++
 	cmd := r.command(command)
 	out, err := cmd.CombinedOutput()
@@ -136,6 +152,7 @@ func (r *reader) checkExit(command string, code int, want string) {
 	if cmd.ProcessState.ExitCode() != code || want != "" && !r.like(want).Match(out) {
 		r.t.Fatalf("got error %v, want exit code %d and\n%s", err, code, want)
 	}
+	return string(out)
 }
 
 // start runs a command in a new terminal, and waits for its first output.

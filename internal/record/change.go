@@ -53,6 +53,11 @@ type Change struct {
 	Warning *Warning `json:"Gap,omitempty"`
 	// KeptUnsynced says that a killed peer may have kept data that it had not synced.
 	KeptUnsynced bool `json:",omitempty"`
+	// PowerLoss has changed files of a peer, and LostRead is the next read of one of them.
+	PowerLoss *PowerLoss `json:",omitempty"`
+	LostRead  *LostRead  `json:",omitempty"`
+	// DoneWithout sets Run.DoneWithout.
+	DoneWithout []string `json:",omitempty"`
 	// RealFiles has the checksums of all files of the host that simulated programs have read so
 	// far.
 	RealFiles map[string]string `json:",omitempty"`
@@ -168,6 +173,7 @@ func (b *Book) Run() *Run {
 	defer b.mu.Unlock()
 	r := b.run
 	r.Sections, r.Lives, r.Running, r.Measures = slices.Clone(r.Sections), slices.Clone(r.Lives), slices.Clone(r.Running), slices.Clone(r.Measures)
+	r.PowerLosses = slices.Clone(r.PowerLosses)
 	return &r // the other slices only grow, so they can be shared
 }
 
@@ -231,14 +237,28 @@ func (r *Run) apply(c Change) {
 		if c.Warning.Topic == NotDeterministic {
 			r.Settings.Deterministic = false
 		}
-	case c.KeptUnsynced:
-		r.KeptUnsynced = true
-	case c.RealFiles != nil:
-		r.RealFiles = c.RealFiles
 	case c.End != nil:
 		r.Duration, r.Ready, r.Interrupted, r.Missed = c.End.Duration, c.End.Ready, c.End.Interrupted, c.End.Missed
 		r.Running, r.Phase, r.Simulated, r.Over = nil, "", 0, true
 		r.Extend(r.Duration)
+	default:
+		r.applyMachineFact(c)
+	}
+}
+
+// applyMachineFact is the part of apply for the disks, files and calls of machines.
+func (r *Run) applyMachineFact(c Change) {
+	switch {
+	case c.KeptUnsynced:
+		r.KeptUnsynced = true
+	case c.PowerLoss != nil:
+		r.PowerLosses = append(r.PowerLosses, *c.PowerLoss)
+	case c.LostRead != nil:
+		r.addLostRead(*c.LostRead)
+	case c.DoneWithout != nil:
+		r.DoneWithout = c.DoneWithout
+	case c.RealFiles != nil:
+		r.RealFiles = c.RealFiles
 	}
 }
 

@@ -28,6 +28,8 @@ type Explanation struct {
 	// details already do.
 	Timeline []string `json:"timeline,omitempty"`
 	States   []string `json:"states,omitempty"`
+	// Disk describes files that power losses had changed by Moment, and that were read afterwards.
+	Disk []string `json:"disk,omitempty"`
 	// Blocked describes the newest network flows of Peers that simulated routers had blocked before
 	// Moment.
 	Blocked []string `json:"blocked,omitempty"`
@@ -69,7 +71,8 @@ func (e Explanation) Lines() []string {
 	if len(before) == 0 {
 		before = labeled("fault", e.Faults)
 	}
-	lines := slices.Concat(labeled("cause", e.Causes), before, labeled("blocked", e.Blocked), labeled("log", e.Logged))
+	lines := slices.Concat(labeled("cause", e.Causes), before, labeled("disk", e.Disk),
+		labeled("blocked", e.Blocked), labeled("log", e.Logged))
 	if e.LastChange != nil && len(e.Causes) == 0 { // a cause says more
 		lines = append(lines, fmt.Sprintf("last    change at %s: %s", Seconds(e.Focus()), e.LastChange.Text))
 	}

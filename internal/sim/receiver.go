@@ -68,11 +68,26 @@ func (r *Receiver) Write(lines []byte) (int, error) {
 		case r.position == r.firstAttemptEnd: // the last line that the book already has
 			r.firstAttemptEnd = outputPosition{}
 		case l.Change != nil && !r.behind():
+			explainDisk(r.book, *l.Change)
 			r.add(*l.Change)
 		}
 		r.result, rest = l.End, after
 	}
 	return len(lines), nil
+}
+
+// explainDisk adds to a failure what power losses took before it. The coordinator does not know that.
+// A check may fail at one peer because of another's disk, but a problem, such as a crash, has its
+// own peers.
+func explainDisk(book *record.Book, c record.Change) {
+	switch {
+	case c.Problem != nil:
+		c.Problem.Disk = book.Run().LostAndRead(c.Problem.Moment, c.Problem.Peers)
+	case c.Step != nil && c.Step.Status == record.Failed:
+		c.Step.Disk = book.Run().LostAndRead(c.Step.Moment, nil)
+	case c.Invariant != nil && !c.Invariant.OK:
+		c.Invariant.Disk = book.Run().LostAndRead(c.Invariant.Moment, nil)
+	}
 }
 
 // Result returns the logs of the peers and the error of the run, after the simulation has ended.
@@ -91,8 +106,7 @@ func (r *Receiver) addObservations(end *TaskResult, err error) {
 		r.book.Write(record.Change{RealFiles: end.RealFiles})
 	}
 	if len(end.Lacked)+len(end.Hidden) > 0 && (err != nil || !r.book.Run().OK()) {
-		warnOfHiddenFiles(r.book, end.Hidden, r.fromFlags)
-		warnOfUnsupportedCalls(r.book, end.Lacked)
+		reportMissing(r.book, end, r.fromFlags)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/phrase"
@@ -16,7 +17,11 @@ import (
 
 // LackedCall is a system call or option that a peer has used, and that simulated machines do not
 // support. See machine.Feature.
-type LackedCall struct{ Peer, Call, Errno string }
+type LackedCall struct {
+	Peer, Call, Errno string
+	// First is when the peer first used it.
+	First time.Duration
+}
 
 // HiddenFile is a file that a program has looked for, and that its machine does not show.
 type HiddenFile struct {
@@ -25,13 +30,72 @@ type HiddenFile struct {
 	Name string
 	// NeedsCopy is set if the program has looked in its own directory. Name is then for "files".
 	NeedsCopy bool
+	// First is when the peer first looked for it.
+	First time.Duration
 }
 
 const peersShown = 5
 
+// reportMissing records the calls and files that the programs of a failed run did not get. Programs
+// probe for much that they can do without. So what a peer already missed during a successful start
+// gets no warning, and is only listed.
+func reportMissing(book *record.Book, end *TaskResult, fromFlags bool) {
+	const mostListed = 100
+	run := book.Run()
+	failed := withFailedProgram(run)
+	var hidden []HiddenFile
+	var lacked []LackedCall
+	var harmless []string
+	for _, f := range end.Hidden {
+		if f.mayExplain(run, failed[f.Peer]) {
+			hidden = append(hidden, f)
+		} else {
+			harmless = append(harmless, phrase.Shorten(phrase.Clean(f.Name)))
+		}
+	}
+	for _, c := range end.Lacked {
+		if duringSuccessfulStart(run, c.Peer, c.First) {
+			harmless = append(harmless, c.Call)
+		} else {
+			lacked = append(lacked, c)
+		}
+	}
+	warnOfHiddenFiles(book, hidden, fromFlags)
+	warnOfUnsupportedCalls(book, lacked)
+	if len(harmless) == 0 {
+		return
+	}
+	slices.Sort(harmless)
+	harmless = phrase.FirstLines(slices.Compact(harmless), mostListed)
+	book.Write(record.Change{DoneWithout: harmless})
+	if book.Verbose {
+		book.Write(record.Change{Note: "programs did without these, which their machines lack: " + strings.Join(harmless, "; ")})
+	}
+}
+
+// duringSuccessfulStart reports whether a peer was starting at some time, and then became ready.
+func duringSuccessfulStart(run *record.Run, peer string, at time.Duration) bool {
+	return slices.ContainsFunc(run.Lives, func(l record.Life) bool { return l.Peer == peer && l.From <= at && at < l.Ready })
+}
+
+// mayExplain reports whether the lack of the file may have failed a run. Programs can do without
+// many of the files that they look for in the system or in their own directory, so those count only
+// if a program of the peer has failed. A system file also does not count if a command passed without it.
+func (f HiddenFile) mayExplain(run *record.Run, programFailed bool) bool {
+	passedWithout := func(o record.Operation) bool {
+		return o.Peer == f.Peer && o.Passed() && o.Start <= f.First && f.First < o.End
+	}
+	switch {
+	case duringSuccessfulStart(run, f.Peer, f.First):
+		return false
+	case path.IsAbs(f.Name) || strings.HasPrefix(f.Name, "~/"):
+		return programFailed && !slices.ContainsFunc(run.Operations, passedWithout)
+	}
+	return programFailed || !f.NeedsCopy
+}
+
 // warnOfUnsupportedCalls adds a warning for each call. The latest comes first, because a program
-// often gives up right after the one that it needs. Call it only for a failed run, because many
-// programs try a call and can do without it.
+// often gives up right after the one that it needs.
 func warnOfUnsupportedCalls(book *record.Book, lacked []LackedCall) {
 	const text = "%s called %s, which %s on simulated machines; if the program needs it, use --runner process or netns"
 	calls, peers := latestFirst(lacked, func(l LackedCall) (string, string) { return l.Call, l.Peer })
@@ -47,18 +111,13 @@ func warnOfUnsupportedCalls(book *record.Book, lacked []LackedCall) {
 }
 
 // warnOfHiddenFiles adds a warning for each of the last few hidden files that programs looked for.
-// Programs can do without many of the files that they look for in the system or in their own
-// directory, so those count only at a peer where a program has failed.
 func warnOfHiddenFiles(book *record.Book, hidden []HiddenFile, fromFlags bool) {
 	const filesShown = 3
-	failed := withFailedProgram(book.Run())
 	var uncopied, others []HiddenFile
 	for _, f := range hidden {
-		switch isSystemFile := path.IsAbs(f.Name) || strings.HasPrefix(f.Name, "~/"); {
-		case (isSystemFile || f.NeedsCopy) && !failed[f.Peer]:
-		case f.NeedsCopy:
+		if f.NeedsCopy {
 			uncopied = append(uncopied, f)
-		default:
+		} else {
 			others = append(others, f)
 		}
 	}

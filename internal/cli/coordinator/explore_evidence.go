@@ -20,7 +20,7 @@ import (
 func briefReasons(g *explore.Group) []string {
 	// A failure that belongs to no line of the suite, such as a crash or a data race, has only its
 	// stack traces as evidence, so they get more room.
-	if g.Line == 0 {
+	if g.Line == 0 && !exitedAfterLoss(g.Details) {
 		return failureReasons(g, detailsShown)
 	}
 	all := slices.DeleteFunc(slices.Clone(g.Details), func(line string) bool {
@@ -28,13 +28,20 @@ func briefReasons(g *explore.Group) []string {
 	})
 	kept := withBlamedStates(all, g.Why)
 	faultsListed := g.Shrunk != nil && g.Shrunk.Repeats && len(g.Shrunk.Faults) > 0
+	classify := func(line string) evidencePart {
+		part := partOf(line, faultsListed)
+		if g.Line == 0 && part.name == "proof" { // the program's output, which ends with its reason
+			part.shown, part.fromEnd = 4, true
+		}
+		return part
+	}
 	total, seen := map[evidencePart]int{}, map[evidencePart]int{}
 	for _, line := range kept {
-		total[partOf(line, faultsListed)]++
+		total[classify(line)]++
 	}
 	var lines []string
 	for _, line := range kept {
-		part := partOf(line, faultsListed)
+		part := classify(line)
 		seen[part]++
 		// Keep the line if it is among the last, or the first, part.shown lines of its kind.
 		position := seen[part]
@@ -53,6 +60,15 @@ func briefReasons(g *explore.Group) []string {
 		return all
 	}
 	return append([]string{g.Why}, all...)
+}
+
+// exitedAfterLoss reports whether the evidence of a crash names a file that a power loss has changed,
+// and has no indented line, as a stack trace would.
+func exitedAfterLoss(details []string) bool {
+	has := func(prefix string) bool {
+		return slices.ContainsFunc(details, func(line string) bool { return strings.HasPrefix(line, prefix) })
+	}
+	return has("disk    ") && !has(" ") && !has("\t")
 }
 
 // workloadCountsPattern matches the lines in which a workload counts its operations. A search
@@ -100,6 +116,8 @@ func partOf(line string, faultsListed bool) evidencePart {
 		return evidencePart{name: label, shown: 2, fromEnd: true}
 	case "state": // any peer of a small group may be the one that differs
 		return evidencePart{name: label, shown: 5}
+	case "disk": // the run has already limited them
+		return evidencePart{name: label, shown: 4}
 	case "stack", "abort":
 		return evidencePart{name: label, shown: 6}
 	case "cause", "blocked", "last", "later,", "help:":

@@ -63,6 +63,9 @@ func explain(run *record.Run, s record.Step) []string {
 	for _, p := range failureTrail(run, s.Explanation, timeline) {
 		out = append(out, line(p.At, p.Text))
 	}
+	for _, lost := range s.Disk {
+		out = append(out, line(nil, "disk    "+lost))
+	}
 	for _, state := range timeline.States {
 		out = append(out, line(nil, "state   "+state))
 	}

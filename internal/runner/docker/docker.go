@@ -114,7 +114,7 @@ func (r *Runner) Run(ctx context.Context, j *lab.Job) error {
 	}
 	supervised.NoteUnusedFlag(j, "--image", r.Image)
 	err = r.run(ctx, j, images)
-	if hint := r.unusedSettings(j.Suite); hint != "" && supervised.HasFailed(ctx, j) {
+	if hint := r.unusedSettings(j.Suite); hint != "" && supervised.ProgramFailed(ctx, j) {
 		_, _ = fmt.Fprintln(j.Out, hint)
 	}
 	return err

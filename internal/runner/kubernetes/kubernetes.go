@@ -130,7 +130,7 @@ func (r *Runner) Run(ctx context.Context, j *lab.Job) error {
 	}
 	supervised.NoteUnusedFlag(j, "--program-image", r.programImage)
 	err := supervised.Run(ctx, j, l, &pods{runner: r, run: j}, r.Timeout)
-	if r.programImage != "" && supervised.MayNeedImageLine(j.Suite) && supervised.HasFailed(ctx, j) {
+	if r.programImage != "" && supervised.MayNeedImageLine(j.Suite) && supervised.ProgramFailed(ctx, j) {
 		_, _ = fmt.Fprintln(j.Out, supervised.ImageHint("--program-image", "USER and WORKDIR", r.programImage))
 	}
 	return err

@@ -41,8 +41,13 @@ func ImageHint(flag, settings, image string) string {
 		flag, settings, image)
 }
 
-// HasFailed reports whether peers of a job have run, and the run has failed without an interruption.
-func HasFailed(ctx context.Context, j *lab.Job) bool {
+// ProgramFailed reports whether the first failure of a job is that of a program or a command, before
+// any fault. An interruption and a failed check do not count.
+func ProgramFailed(ctx context.Context, j *lab.Job) bool {
 	run := j.Book.Run()
-	return ctx.Err() == nil && len(run.Lives) > 0 && !run.OK()
+	failures := run.Failures()
+	if ctx.Err() != nil || len(run.Lives) == 0 || len(failures) == 0 {
+		return false
+	}
+	return failures[0].Result == "" && len(failures[0].Faults) == 0
 }

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/sim"
@@ -20,17 +21,28 @@ import (
 // missedFile is a path at which a program of a peer has found nothing.
 type missedFile struct{ peer, path string }
 
+// lookups says when programs have missed a file.
+type lookups struct {
+	first  time.Duration
+	latest int // the value of processTable.misses
+}
+
 // noteMissed remembers that a program has not found a file. Each miss gets a rising number, so that
 // the files can be sorted by their latest miss.
-func (l *simulatedLab) noteMissed(_ *machine.World, from *machine.Process, at string) {
+func (l *simulatedLab) noteMissed(w *machine.World, from *machine.Process, at string) {
 	if from.SeesRealFiles || l.near != "" && !from.Controls && strings.HasPrefix(at, sim.DataDir+"/") {
-		l.addMissed(missedFile{from.Machine.Name, at})
+		l.addMissed(w, missedFile{from.Machine.Name, at})
 	}
 }
 
-func (l *simulatedLab) addMissed(f missedFile) {
+func (l *simulatedLab) addMissed(w *machine.World, f missedFile) {
 	l.misses++
-	l.missed[f] = l.misses
+	when, known := l.missed[f]
+	if !known {
+		when.first = l.runTime(w)
+	}
+	when.latest = l.misses
+	l.missed[f] = when
 }
 
 // noteListed remembers that an unmodified program has listed a directory. realDir is the directory
@@ -80,7 +92,7 @@ func (l *simulatedLab) addMissedInListings(w *machine.World, peer string) {
 			stem, _, _ := strings.Cut(e.Name(), ".")
 			at := path.Join(dir, e.Name())
 			if isNamed(stem) && !slices.Contains(suite.Extensions, path.Ext(at)) && !disk.Has(at) {
-				l.addMissed(missedFile{peer, at})
+				l.addMissed(w, missedFile{peer, at})
 			}
 		}
 	}
@@ -94,9 +106,9 @@ func (l *simulatedLab) hiddenFiles(w *machine.World) (hidden []sim.HiddenFile) {
 			l.addMissedInListings(w, peer)
 		}
 	}
-	byUse := func(a, b missedFile) int { return l.missed[a] - l.missed[b] }
+	byUse := func(a, b missedFile) int { return l.missed[a].latest - l.missed[b].latest }
 	for _, f := range slices.SortedFunc(maps.Keys(l.missed), byUse) {
-		found := sim.HiddenFile{Peer: f.peer, NeedsCopy: strings.HasPrefix(f.path, sim.DataDir+"/")}
+		found := sim.HiddenFile{Peer: f.peer, First: l.missed[f].first, NeedsCopy: strings.HasPrefix(f.path, sim.DataDir+"/")}
 		if found.NeedsCopy {
 			found.Name = l.nameToCopy(w, f.peer, path.Clean(f.path))
 		} else {

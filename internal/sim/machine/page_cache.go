@@ -69,6 +69,9 @@ func (n *inode) resize(size int64) {
 	if size <= n.data.size {
 		n.markDirty(blockRange{blocksOf(0, size).end, maxBlocks})
 	}
+	if size == 0 {
+		n.unreadLoss = nil
+	}
 	n.data.resize(size)
 	n.noteWrite()
 	n.forgetLoss(size, maxBlocks*blockSize)

@@ -102,6 +102,7 @@ const pageHead = `# System calls
 
 [Native machines](../simulation.md#native-machines) have these system calls and socket options.
 A failed run names each other call, flag, option or control message that a program has used, the latest first.
+Those of a successful start appear only in the report, and with -v.
 
 These differences are general:
 

@@ -1,8 +1,10 @@
 package crew
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
@@ -55,6 +57,24 @@ func newestBlocked(flows []nat.Blocked, moment time.Duration, peers []string) []
 	})
 }
 
+// missingFile matches the errors of common languages for a file or module that does not exist.
+var missingFile = lazyRegexp(`(?i)no such file|file ?not ?found|no module named|can(no|')t (open|find|load|locate)`)
+
+// MissingFileHint returns Options.ProgramHint if the output of a failure says that a file is missing.
+// It skips the peers that were killed, because a kill can leave a file missing too.
+func (c *Crew) MissingFileHint(peers []string, output string) string {
+	if c.opt.ProgramHint == nil || !missingFile().MatchString(output) {
+		return ""
+	}
+	var killed []string
+	for _, l := range c.opt.Book.Run().Lives {
+		if l.End == "kill" {
+			killed = append(killed, l.Peer)
+		}
+	}
+	return c.opt.ProgramHint(phrase.Without(peers, killed))
+}
+
 // Report records a failure at some peers that does not belong to a step, and has happened just now.
 func (c *Crew) Report(f record.Verdict, peers ...string) { c.reportProblem(f, c.Now(), peers...) }
 
@@ -81,8 +101,6 @@ func (c *Crew) reportProblem(f record.Verdict, at time.Duration, peers ...string
 		}
 	}
 	p := record.Problem{Text: f.Summary, FailureKind: f.Kind, Details: f.Details, At: at, Explanation: c.Facts(run, at, peers)}
-	if len(p.Faults) == 0 && c.opt.ProgramHint != nil {
-		p.Hint = c.opt.ProgramHint(peers)
-	}
+	p.Hint = cmp.Or(p.Hint, c.MissingFileHint(peers, f.Summary+"\n"+strings.Join(f.Details, "\n")))
 	c.opt.Book.Write(record.Change{Problem: &p})
 }

@@ -88,7 +88,7 @@ func (c *Crew) startTimeoutError(names []string, errs []error, limit time.Durati
 	return &record.Verdict{
 		Summary: fmt.Sprintf("not ready within %s: %s", phrase.Duration(limit), shortList(missing)),
 		Kind:    notReady,
-		Details: append(details, "help: to give a program more time, write: ready within 2m …"),
+		Details: details,
 	}
 }
 

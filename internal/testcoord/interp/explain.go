@@ -2,7 +2,6 @@ package interp
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -12,7 +11,6 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
-	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 // This file builds the explanation that a report shows below a failed step or invariant: the faults
@@ -90,33 +88,6 @@ func (f *stepRunner) initHint() string {
 		return ""
 	}
 	return fmt.Sprintf("after a restart, run %q to rejoin", strings.Join(peers, ",")+" init")
-}
-
-// programHint returns advice if the current step may have failed because a peer got a private copy
-// of a file, such as a script, without the files next to the original. Checks and workloads get no
-// such advice after faults, which make commands fail anyway.
-func (f *stepRunner) programHint(e record.Explanation) string {
-	switch f.step.Action.(type) {
-	case *suite.Change, *suite.Add:
-		down := func(s record.PeerStatus) bool { return s.Wanted && !s.Up }
-		return f.coord.opt.ProgramHint(f.coord.Select(f.coord.Names(), down))
-	case suite.HasCommand: // a plain command gets advice even after faults
-	default:
-		if len(e.Faults) > 0 {
-			return ""
-		}
-	}
-	// A script without its files may only give a wrong answer, and a wrapper such as setsid hides
-	// its exit code. So every failed peer with a copied script is a suspect.
-	hasNoScript := func(peer string) bool {
-		return !slices.ContainsFunc(f.coord.suite.Program.Of(peer).Copied, suite.IsCode)
-	}
-	suspects := slices.DeleteFunc(slices.Clone(e.Peers), hasNoScript)
-	missingFile := regexp.MustCompile(`(?i)\bfile|not found`)
-	if missingFile.MatchString(f.failureText()) {
-		suspects = append(suspects, f.coord.Record().FailedSince(f.rec.Start)...)
-	}
-	return f.coord.opt.ProgramHint(suspects)
 }
 
 // explain collects what the record knows about a failure at some peers.

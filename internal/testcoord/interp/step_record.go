@@ -48,7 +48,7 @@ func (f *stepRunner) end(ctx context.Context, err error) bool {
 			s.FailureKind = timeLimit
 		}
 		s.Explanation = f.coord.explain(f.failure, f.failedPeers())
-		s.Hint = cmp.Or(s.Hint, f.initHint(), f.programHint(s.Explanation))
+		s.Hint = cmp.Or(s.Hint, f.initHint(), f.coord.MissingFileHint(s.Peers, f.failureText()))
 	}
 	f.write(record.Change{Step: s})
 	f.coord.evaluator.Wake() // the step may have changed a state that an invariant samples

@@ -152,7 +152,7 @@ func (s *Suite) ScriptCopy(peer, program string) string {
 		return ""
 	}
 	file, _ := filepath.Abs(program) // without a working directory, nothing is found
-	if name := s.projectName(peer, file); name != "" && (IsCode(file) || bytes.HasPrefix(textOf(file), []byte("#!"))) {
+	if name := s.projectName(peer, file); name != "" && (isCode(file) || bytes.HasPrefix(textOf(file), []byte("#!"))) {
 		return name
 	}
 	return ""

@@ -33,7 +33,7 @@ var (
 // included only if an import statement names them. Each element of found is one file, or one
 // directory with its contents.
 func modulesOf(script Entry) (found [][]Entry) {
-	if !IsCode(script.From) || script.Mode.IsDir() {
+	if !isCode(script.From) || script.Mode.IsDir() {
 		return nil
 	}
 	language := interpreters[filepath.Ext(script.From)]

@@ -40,5 +40,5 @@ func isScript(l words.Line, i int) bool {
 	return false
 }
 
-// IsCode reports whether a file has the extension of a script.
-func IsCode(file string) bool { return interpreters[filepath.Ext(file)] != nil }
+// isCode reports whether a file has the extension of a script.
+func isCode(file string) bool { return interpreters[filepath.Ext(file)] != nil }
