@@ -54,14 +54,16 @@ func (f LostFile) String() string {
 		text = fmt.Sprintf("undid the %s of %s", f.Undone, f.Path)
 	case f.Bytes == 0:
 		text = fmt.Sprintf("undid the truncation of %s to %s", f.Path, size)
+	case f.Bytes > f.SizeBefore-f.SizeAfter: // it has not only lost its end
+		text += ", and left zeros or old data"
 	}
 	switch {
 	case f.Read == 0:
 		return text
 	case f.Undone != "":
-		return text + ", looked up at " + Seconds(f.Read)
+		return text + "; looked up at " + Seconds(f.Read)
 	}
-	return text + ", read at " + Seconds(f.Read)
+	return text + "; read at " + Seconds(f.Read)
 }
 
 func (r *Run) addLostRead(read LostRead) {
@@ -102,7 +104,7 @@ func (r *Run) LostAndRead(moment time.Duration, peers []string) []string {
 	for _, read := range reads[:min(len(reads), most)] {
 		line := fmt.Sprintf("%s: power loss at %s %s", read.Peer, Seconds(read.LostAt), read.File)
 		if earlier := losses[[2]string{read.Peer, read.File.Path}] - 1; earlier > 0 {
-			line += "; " + phrase.Counted(earlier, "earlier one") + " changed it too"
+			line += "; " + phrase.Counted(earlier, "earlier power cut") + " changed it too"
 		}
 		lines = append(lines, line)
 	}

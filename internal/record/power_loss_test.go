@@ -12,7 +12,7 @@ func TestLostAndRead(t *testing.T) {
 	t.Parallel()
 	b := New(Run{})
 	for _, at := range []time.Duration{time.Second, 3 * time.Second, 5 * time.Second} {
-		log := LostFile{Path: "log", Bytes: 3, SizeBefore: 10}
+		log := LostFile{Path: "log", Bytes: 3, SizeBefore: 10, SizeAfter: 7}
 		b.Write(Change{PowerLoss: &PowerLoss{Peer: "a", At: at, Files: []LostFile{log, {Path: "unread"}}}})
 		log.Read = at + time.Second
 		b.Write(Change{LostRead: &LostRead{"a", at, log}})
@@ -22,9 +22,9 @@ func TestLostAndRead(t *testing.T) {
 		b.Write(Change{LostRead: &LostRead{"b", 0, LostFile{Path: fmt.Sprint(i), Undone: "creation", Read: time.Second}}})
 	}
 	want := []string{
-		"a: power loss at 3.000 s took 3 of 10 bytes from log, read at 4.000 s; 1 earlier one changed it too",
-		"b: power loss at 0.000 s undid the creation of 99, looked up at 1.000 s",
-		"b: power loss at 0.000 s undid the creation of 98, looked up at 1.000 s",
+		"a: power loss at 3.000 s took 3 of 10 bytes from log; read at 4.000 s; 1 earlier power cut changed it too",
+		"b: power loss at 0.000 s undid the creation of 99; looked up at 1.000 s",
+		"b: power loss at 0.000 s undid the creation of 98; looked up at 1.000 s",
 		"and 48 more files, which --report lists",
 	}
 	if diff := cmp.Diff(want, b.Run().LostAndRead(4*time.Second, nil)); diff != "" {
