@@ -21,6 +21,7 @@
 //   - wasi and native are the engines. They run guests, and translate their system calls.
 //   - host is the worker. It makes a world with one machine for the coordinator and one for each
 //     peer.
+//   - dump has the layout of what --dump writes.
 //   - inside is the coordinator's guest. It runs the suite, and asks the host to start peers and to
 //     set faults. Control lists these requests.
 //   - fast is the worker for --fast, unless a suite needs machines. It uses none of the above, but

@@ -62,6 +62,8 @@ type Replay struct {
 	// head is the record as it was before the run began. Each new record starts from it.
 	head record.Run
 	here *record.Run // the record until Now
+	// history has the requests that lead from the first step to Now.
+	history []*ReplayRequest
 }
 
 // Replay runs a spec, and keeps the run until the pool is closed. The pool must be new, and must
@@ -120,27 +122,19 @@ func (r *Replay) request(req *ReplayRequest) (*ReplayResult, error) {
 		return nil, err
 	}
 	var output bytes.Buffer // the encoded record
-	var end *TaskResult
-	over := make(chan struct{})
-	go func() { // ends with the request or with the worker
-		defer close(over)
-		end = r.worker.run(task, &output)
-	}()
-	ticks := time.NewTicker(r.pool.CheckEvery)
-	defer ticks.Stop()
 	idleLimit, cpuLimit := maxReplayIdleChecks, r.pool.cpuLimit(r.spec)
 	if r.reruns { // the request runs a part of the seed again
 		scale := words.Scale(len(r.Run.Peers))
 		idleLimit, cpuLimit = maxIdleChecks*scale, cpuLimit*time.Duration(scale)
 	}
-	if r.worker.waitOrDetectHang(ticks.C, over, idleLimit, cpuLimit) {
-		_ = r.worker.kill()
-		<-over
+	end, hangs := r.pool.runWatched(r.worker, task, &output, idleLimit, cpuLimit)
+	if hangs {
 		return nil, r.worker.hangError(r.spec.Seed)
 	}
 	if end.Failed || end.Err != "" {
 		return nil, errors.New(cmp.Or(end.Err, end.Stderr))
 	}
+	r.remember(req)
 	if output.Len() > 0 {
 		book := record.New(r.head)
 		if _, err := NewReceiver(r.spec.Seed, book).Write(output.Bytes()); err != nil {

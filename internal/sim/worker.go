@@ -6,6 +6,8 @@ import (
 	"io"
 	"sync/atomic"
 	"time"
+
+	"peerlab.example/peerlab/internal/sim/dump"
 )
 
 // This file is the worker's side of the protocol between a Pool and its workers, the child
@@ -27,6 +29,7 @@ type Task struct {
 	Spec  *Spec
 	Peers []string       // the names of the peers
 	Look  *ReplayRequest // the replay request, or nil
+	Dump  *DumpRequest   // if set, the simulation only serves to write a dump
 }
 
 // TaskResult says how a task has ended.
@@ -49,6 +52,8 @@ type TaskResult struct {
 	// Seen is the answer to the replay request in Task.Look. If the task was a simulation instead,
 	// only Seen.End is set: the time at which the steps of the suite ended.
 	Seen *ReplayResult
+	// Dumped is the answer to Task.Dump.
+	Dumped *dump.Summary
 }
 
 // readyLine is the line with which a worker begins. Messages follow it.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"os/exec"
 	"os/signal"
 	"syscall"
 
@@ -28,11 +29,12 @@ func newDebug(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	f, debugger := &runFlags{}, runnersim.NewDebugger()
 	cmd := &cobra.Command{
 		Use:   "debug SUITE",
-		Short: "replay a --fast seed under the Delve debugger",
+		Short: "replay a --fast seed under Delve, or open its failure in gdb",
 		Long: "Runs a suite as --fast does, but under Delve. Virtual time is paused at a breakpoint.\n" +
-			"Each failed run with --fast prints such a command.\n\nTo break only in one peer, after a given time:\n\n" +
+			"If the peers have no Go source, it opens gdb on a core file of the peer that failed.\n" +
+			"Each failed run with --fast prints such a command.\n\nTo make Delve break only in one peer, after a given time:\n\n" +
 			"  " + fmt.Sprintf(breakpointHint, "alice") + "\n\n" +
-			"Exit codes: 0 Delve has exited, 1 Delve or the build failed, 2 invalid suite or flag.",
+			"Exit codes: 0 the debugger has exited, 1 it or the build failed, 2 invalid suite or flag.",
 		Example: "  peerlab debug --seed 7 my.lab\n" +
 			"  peerlab debug --seed 7 --listen 127.0.0.1:2345 my.lab",
 		Args: cmdline.Operands(1, 1),
@@ -50,7 +52,7 @@ func newDebug(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 			}
 			defer debugger.Close()
 			const firstRound = 1
-			job := &lab.Job{Setup: &f.Setup, Suite: testSuite, Seed: f.seedOf(testSuite, firstRound)}
+			job := &lab.Job{Setup: &f.Setup, Suite: testSuite, Seed: f.seedOf(testSuite, firstRound), Out: std.Out}
 			return debugJob(cmd.Context(), debugger, job)
 		},
 	}
@@ -75,41 +77,57 @@ func checkLoopback(addr string) error {
 	return fmt.Errorf("--listen %s: must be on loopback, such as 127.0.0.1:2345; from another machine, use an SSH tunnel", addr)
 }
 
-// debugJob runs Delve in the terminal of this process.
+// debugJob runs Delve or gdb in the terminal of this process.
 func debugJob(ctx context.Context, debugger *runnersim.Debugger, job *lab.Job) error {
 	dir, err := os.MkdirTemp("", "peerlab-debug-")
 	if err != nil {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	// Ctrl-C cancels the build. Once Delve runs, Ctrl-C is meant for Delve, so only SIGTERM and
+	// Ctrl-C cancels the build. Once the debugger runs, Ctrl-C is meant for it, so only SIGTERM and
 	// SIGHUP are passed on to end it.
 	building, stop := signal.NotifyContext(ctx, cmdline.StopSignals...)
 	defer stop()
-	dlv, err := debugger.Command(building, job, dir)
-	if err != nil {
-		return withExitCode(err)
+	name, newCommand := "dlv", delveCommand
+	if debugger.RunsUnmodified(job.Suite) && debugger.PeersRunUnmodified(job.Suite) {
+		name, newCommand = "gdb", gdbCommand
 	}
-	firstPeer := cmp.Or(job.Suite.Peers...) // "" if there is none
-	job.Say("to stop only at one peer, and from a virtual time on: "+breakpointHint, firstPeer)
-	terminated, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGHUP)
-	defer stop()
-	if err := dlv.Start(); err != nil {
+	cmd, err := newCommand(building, debugger, job, dir)
+	if err != nil {
 		return err
 	}
-	defer context.AfterFunc(terminated, func() { _ = dlv.Process.Signal(syscall.SIGTERM) })()
-	if err := dlv.Wait(); err != nil {
-		return fmt.Errorf("dlv: %w", err)
+	terminated, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGHUP)
+	defer stop()
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	defer context.AfterFunc(terminated, func() { _ = cmd.Process.Signal(syscall.SIGTERM) })()
+	if err := cmd.Wait(); err != nil {
+		return fmt.Errorf("%s: %w", name, err)
 	}
 	return nil
 }
 
-// debugHint returns a line with the command that replays a run under Delve, or no line if the runner
-// cannot do that. It needs a deterministic run with --fast, and no unmodified programs (those that
-// are not rebuilt for the simulation).
+// delveCommand returns the command that runs a job under Delve, with its files in dir.
+func delveCommand(ctx context.Context, debugger *runnersim.Debugger, job *lab.Job, dir string) (*exec.Cmd, error) {
+	dlv, err := debugger.Command(ctx, job, dir)
+	if err != nil {
+		return nil, withExitCode(err)
+	}
+	firstPeer := cmp.Or(job.Suite.Peers...) // "" if there is none
+	job.Say("to stop only at one peer, and from a virtual time on: "+breakpointHint, firstPeer)
+	return dlv, nil
+}
+
+// debugHint returns a line with the command that debugs a run, or no line if that cannot work. It
+// needs a deterministic run with --fast. For Delve, all programs must be rebuilt for the simulation,
+// and for gdb, none that a peer runs.
 func debugHint(r runnerInfo, s *lab.Setup, testSuite *suite.Suite, seed uint64) []string {
-	if engine, fast := fastEngine(r, testSuite); !fast || !engine.Deterministic() ||
-		len(settingsOf(r, testSuite).Unmodified) > 0 {
+	if engine, fast := fastEngine(r, testSuite); !fast || !engine.Deterministic() {
+		return nil
+	}
+	simulated, ok := r.(interface{ PeersRunUnmodified(*suite.Suite) bool })
+	if ok && len(settingsOf(r, testSuite).Unmodified) > 0 && !simulated.PeersRunUnmodified(testSuite) {
 		return nil
 	}
 	runnerFlags, _ := r.ReproduceFlags()

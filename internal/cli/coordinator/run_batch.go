@@ -92,6 +92,7 @@ func (r *runBatch) runSuite(ctx context.Context, testSuite *suite.Suite, round i
 		job.Logs = f.store.Begin(testSuite.Name, testSuite.Peers, time.Now())
 	}
 	run, err := r.run(ctx, std, job, title)
+	dumpErr := r.writeDump(ctx, job, run, round)
 	interrupted := err != nil && ctx.Err() != nil
 	if err != nil && !interrupted {
 		run = r.recordOfError(run, err, job, title) // never nil
@@ -106,7 +107,7 @@ func (r *runBatch) runSuite(ctx context.Context, testSuite *suite.Suite, round i
 	// After Ctrl-C, errors are only its consequence, and are dropped. With --keep, however, Ctrl-C
 	// is the normal way to end, so errors still count.
 	if ctx.Err() == nil || f.interactive.keptPeers.Load() {
-		r.err = cmp.Or(r.err, errors.Join(err, reportErr))
+		r.err = cmp.Or(r.err, errors.Join(err, reportErr, dumpErr))
 	}
 	if interrupted || reportErr != nil {
 		return false

@@ -147,7 +147,7 @@ func (s *session) runOnce(ctx context.Context, paths []string) error {
 	if f.watch {
 		s.watchPrograms(ctx, suites)
 	}
-	if err := errors.Join(f.reports.check(), cmdline.CheckDir("--logs", f.logs)); err != nil {
+	if err := errors.Join(f.reports.check(), cmdline.CheckDir("--logs", f.logs), f.checkDump(suites)); err != nil {
 		return cmdline.UsageError(err)
 	}
 	if simulated, ok := f.runner.(*runnersim.Runner); ok && len(suites) > 0 {
@@ -225,7 +225,7 @@ func (s *session) parse(paths []string) (suites []*suite.Suite, err error) {
 	}
 	s.fileStamps = map[string]string{}
 	f.Suites.Params = f.set
-	f.Suites.Outputs = append(f.Suites.Outputs, f.logs, f.reports.dir, f.reports.junit, f.reports.tap, f.reports.json)
+	f.Suites.Outputs = append(f.Suites.Outputs, f.logs, f.dump, f.reports.dir, f.reports.junit, f.reports.tap, f.reports.json)
 	f.Suites.Read = func(file string) ([]byte, error) {
 		if f.source != nil && file == files[0] {
 			return f.source, nil

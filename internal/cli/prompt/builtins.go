@@ -55,7 +55,7 @@ func (p *Prompt) lookupBuiltin(line string) (cmd builtin, rest string, ok bool) 
 	if second, _, _ := strings.Cut(rest, " "); cmd.argsOptional && rest != "" && !strings.HasPrefix(rest, "--") {
 		// "logs = …" assigns a variable. Otherwise the line calls the builtin if no peer or group
 		// has its name. If one has, the second word must name peers too, as in "logs alice", and
-		// even then a builtin with yieldsToPeer (only "reload") loses to a valid command for that
+		// even then a builtin with yieldsToPeer loses to a valid command for that
 		// peer.
 		firstIsPeer, secondIsPeer := p.namesPeers(first), p.namesPeers(second)
 		switch {
@@ -66,6 +66,9 @@ func (p *Prompt) lookupBuiltin(line string) (cmd builtin, rest string, ok bool) 
 		default:
 			ok = secondIsPeer && (!cmd.yieldsToPeer || !p.suite.Accepts(line))
 		}
+	} else if cmd.yieldsToPeer && !cmd.argsOptional {
+		isForPeer := p.namesPeers(first) && p.suite.Accepts(line)
+		ok = second != "=" && !isForPeer
 	}
 	return cmd, rest, ok && (rest == "" || cmd.takesArgs)
 }

@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sim/dump"
 )
 
 // This file runs a prompt in the replay of a simulated run. Virtual time is paused, and the user
@@ -61,6 +63,11 @@ func (r *replayRunner) addBuiltins() {
 		usage: "PEER COMMAND", summary: "shows how a command's result changes over time",
 		takesArgs: true, forms: []string{"WHO COMMAND"},
 		run: func(_ *Prompt, ctx context.Context, text string) (string, error) { return r.watch(ctx, text) },
+	}
+	r.prompt.builtins["dump"] = builtin{
+		usage: "DIR", summary: "writes each peer's files, cores and system calls at this time",
+		takesArgs: true, yieldsToPeer: true,
+		run: func(_ *Prompt, ctx context.Context, dir string) (string, error) { return r.dump(ctx, dir) },
 	}
 	for _, w := range []struct {
 		name, usage, about string
@@ -167,6 +174,19 @@ func (r *replayRunner) at(text string) (string, error) {
 		return "", fmt.Errorf("invalid time %q; expected an offset from the start of the run, such as 1.7s", text)
 	}
 	return "", r.jump(t)
+}
+
+// dump implements "dump".
+func (r *replayRunner) dump(ctx context.Context, dir string) (string, error) {
+	if dir == "" {
+		return "", errors.New(`missing directory; for example, type "dump out"`)
+	}
+	defer r.showProgress("dumping")()
+	dumped, err := r.run.Dump(ctx, dir)
+	if err != nil {
+		return "", err
+	}
+	return strings.Join(dumped.Lines(dump.Shown), "\n"), nil
 }
 
 // fork implements "go". It forks the run, so that lines can take time.

@@ -36,7 +36,7 @@ func NewDebugger() *Debugger {
 // keeps its files in dir. Call Close after use.
 func (d *Debugger) Command(ctx context.Context, j *lab.Job, dir string) (*exec.Cmd, error) {
 	if d.RunsUnmodified(j.Suite) {
-		const text = `%s has unmodified programs, which a debugger cannot follow; see their output with "run --fast --logs DIR"`
+		const text = `%s mixes Go source with unmodified programs, which Delve cannot follow; use "run --fast --dump DIR"`
 		return nil, &runner.UsageError{Err: fmt.Errorf(text, j.Suite.File)}
 	}
 	if d.FallsBack(j.Suite) {

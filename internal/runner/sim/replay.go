@@ -13,6 +13,7 @@ import (
 
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sim/dump"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -34,6 +35,16 @@ func (s *Simulator) Replay(ctx context.Context, setup *lab.Setup, spec *sim.Spec
 // because a query would change the run. The spec must have been passed to Simulate before.
 func (s *Simulator) Reread(ctx context.Context, spec sim.Spec, run *record.Run, failed *record.Step) []record.Reading {
 	return s.workersOf(&spec).pool.Reread(ctx, spec, run, failed)
+}
+
+// Dump reruns a job that has ended, and writes the state at its failure or its end to dir.
+func (s *Simulator) Dump(ctx context.Context, j *lab.Job, dir string) (*dump.Summary, error) {
+	spec := s.Spec(j.Setup, j.Suite)
+	spec.Seed = j.Seed
+	if err := s.Prepare(ctx, j.Setup, spec); err != nil {
+		return nil, err
+	}
+	return s.workersOf(spec).pool.Dump(ctx, *spec, j.Book.Run(), j.Aborted, dir)
 }
 
 // Sums returns two short checksums, such as "1f0c22ab-90aa417d". The first covers peerlab and the

@@ -59,6 +59,8 @@ type Job struct {
 	Seed  uint64
 	// Book collects the record of the run.
 	Book *record.Book
+	// Aborted is set after a simulation that has aborted, and says why.
+	Aborted error
 	// Logs is an existing directory for the output of the peers, or "" if it is not saved.
 	Logs string
 	// Out receives messages for the user, such as the addresses of servers.

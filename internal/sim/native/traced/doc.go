@@ -42,4 +42,6 @@ import "io"
 type Program struct {
 	// Log gets a line for each system call, unless it is nil. Two runs of a seed have the same lines.
 	Log io.Writer
+	// Observer is nil, except in the run for a dump.
+	Observer Observer
 }
