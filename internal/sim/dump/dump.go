@@ -97,13 +97,15 @@ type Summary struct {
 	At    time.Duration // since the start of the run
 	Cores []Core
 	Cuts  []string // what the limits have left out
+	// AbortedAt is the peer that ran last, if the host has aborted the run.
+	AbortedAt string
 }
 
 // Sort puts the core first that is closest to a failure at some peers. Of running processes, that
 // is the busiest, and so a server rather than the script that has started it.
 func (s *Summary) Sort(failed []string) {
 	rank := func(c Core) int {
-		if slices.Contains(failed, c.Peer) {
+		if slices.Contains(failed, c.Peer) || c.Peer == s.AbortedAt {
 			return 0
 		}
 		return 1

@@ -20,6 +20,7 @@ type dumper struct {
 	world   *machine.World
 	peers   map[string]*peerDump
 	looping *machine.Process // set once the endless loop is reached
+	latest  string           // the peer of the latest system call
 }
 
 // dump handles a task with a sim.DumpRequest.
@@ -89,6 +90,9 @@ func (d *dumper) runToMoment(ctx context.Context, l *simulatedLab, startSuite fu
 // write completes the dump with the current state of the machines.
 func (d *dumper) write(l *simulatedLab) (*dump.Summary, error) {
 	all := &dump.Summary{Dir: d.Dir, At: d.now()}
+	if l.fatal != "" {
+		all.AbortedAt = d.latest
+	}
 	for _, name := range l.peers {
 		m, peer := l.machine(d.world, name), d.peers[name]
 		m.FlushMappings()
@@ -121,6 +125,7 @@ func (d *dumper) writeRunning(p *machine.Process) {
 
 // Called implements traced.Observer.
 func (d *dumper) Called(p *machine.Process, thread int32, text string) {
+	d.latest = p.Machine.Name
 	peer := d.peers[p.Machine.Name]
 	log := &peer.calls
 	if p.Client {

@@ -123,14 +123,14 @@ func (d *peerDump) writeCore(p *machine.Process, core dump.Core) {
 		d.noteCut(name, "lacks %d MiB of its largest mappings", max(1, info.Cut>>20))
 	}
 	files := d.Dir + "/files"
-	if info.MapsSimulatedFile {
-		info.LibraryDirs = append(info.LibraryDirs, files) // gdb appends the whole path of a library
+	for _, dir := range info.SimulatedDirs {
+		info.LibraryDirs = append(info.LibraryDirs, files+dir)
 	}
 	if len(info.LibraryDirs) > 0 {
 		core.GDB = []string{"-iex", "set solib-search-path " + phrase.Clean(strings.Join(info.LibraryDirs, ":"))}
 	}
 	core.GDB = append(core.GDB, cmp.Or(info.RealExecutable, files+info.Executable), d.Dir+"/"+name)
-	core.Peer, core.Busy, core.About = d.name, info.Busy, path.Base(info.Executable)+", "+core.About
+	core.Peer, core.Busy, core.About = d.name, info.Busy, phrase.Shorten(info.Name)+", "+core.About
 	d.Cores, d.coreFiles = append(d.Cores, core), append(d.coreFiles, name)
 }
 

@@ -74,7 +74,8 @@ func (p *process) WriteCore(f *os.File, limit int64) (CoreInfo, error) {
 
 func (w *coreWriter) info(areas []native.Area) CoreInfo {
 	info := CoreInfo{
-		Executable: w.Executable, MapsSimulatedFile: w.mapsSimulatedFile, Busy: time.Duration(w.cpuTime), Cut: w.cut,
+		Executable: w.Executable, SimulatedDirs: w.codeDirs, Busy: time.Duration(w.cpuTime), Cut: w.cut,
+		Name: filepath.Base(cmp.Or(w.argv...)),
 	}
 	for _, a := range areas {
 		switch onMachine, dir := w.kernel.paths[a.Name], filepath.Dir(a.Name); {

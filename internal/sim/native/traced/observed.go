@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"time"
 
@@ -29,6 +30,16 @@ func (t *thread) observeResult(result int64) {
 	if t.callText != nil {
 		t.program.Observer.Called(t.Process.Process, t.id, t.callText.Finished(result))
 		t.callText = nil
+	}
+}
+
+// observeCode notes that the process has mapped the code in a file.
+func (p *process) observeCode(f *machine.File) {
+	if p.program.Observer == nil || !isSimulated(f) || f.Path() == "" {
+		return
+	}
+	if dir := path.Dir(f.Path()); !slices.Contains(p.codeDirs, dir) {
+		p.codeDirs = append(slices.Clip(p.codeDirs), dir) // its parent may share the array
 	}
 }
 

@@ -31,12 +31,14 @@ type Dumpable interface {
 
 // CoreInfo has what a debugger needs besides a core file.
 type CoreInfo struct {
+	// Name is the last element of its first argument.
+	Name string
 	// Executable is a path on the machine. RealExecutable is "" if only that machine has the file.
 	Executable, RealExecutable string
 	// LibraryDirs are the real directories of mapped files that have other paths on the machine.
 	LibraryDirs []string
-	// MapsSimulatedFile is set if a library may be on the disk of the machine.
-	MapsSimulatedFile bool
+	// SimulatedDirs are the directories on the machine's own disk from which it has mapped code.
+	SimulatedDirs []string
 	// Busy is the virtual time that the system calls of the process have taken.
 	Busy time.Duration
 	// Cut is the number of bytes of address space that the core lacks because of limits.
