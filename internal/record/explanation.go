@@ -31,6 +31,8 @@ type Explanation struct {
 	// Blocked describes the newest network flows of Peers that simulated routers had blocked before
 	// Moment.
 	Blocked []string `json:"blocked,omitempty"`
+	// Signals describes the processes of Peers that had died of a signal by Moment.
+	Signals []string `json:"signals,omitempty"`
 	// Logged has the last errors that Peers had logged before Moment.
 	Logged []string `json:"logged,omitempty"`
 	// AboutMembers is set if the line that failed is about members, and not about an application.
@@ -70,6 +72,7 @@ func (e Explanation) Lines() []string {
 		before = labeled("fault", e.Faults)
 	}
 	lines := slices.Concat(labeled("cause", e.Causes), before, labeled("blocked", e.Blocked), labeled("log", e.Logged))
+	lines = append(lines, labeled("signal", e.Signals)...)
 	if e.LastChange != nil && len(e.Causes) == 0 { // a cause says more
 		lines = append(lines, fmt.Sprintf("last    change at %s: %s", Seconds(e.Focus()), e.LastChange.Text))
 	}

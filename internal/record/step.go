@@ -99,6 +99,9 @@ func (s Step) Lines() []string {
 // StackLabel begins each detail of a step that shows where a command panicked or waits.
 const StackLabel = "stack   "
 
+// WaitsLabel begins each detail of a timeout that shows the calls in which a peer's threads wait.
+const WaitsLabel = "waits   "
+
 // Stack returns the details that begin with StackLabel.
 func Stack(details []string) []string {
 	return slices.DeleteFunc(slices.Clone(details), func(l string) bool { return !strings.HasPrefix(l, StackLabel) })

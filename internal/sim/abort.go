@@ -45,11 +45,14 @@ const (
 	Standstill    // virtual time has stopped in a run with all peers in one process
 	EndlessLoop   // a program on a simulated machine never pauses
 	Unresponsive  // the worker hangs, and has not said why
+	Sanitizer     // AddressSanitizer or ThreadSanitizer has found a bug
 )
 
 // Crashed reports whether the program under test is surely to blame. The other causes, such as a
 // lack of memory, may be due to the computer that runs the simulation.
-func (e *AbortError) Crashed() bool { return e.Cause == Panic || e.Cause == DataRace }
+func (e *AbortError) Crashed() bool {
+	return e.Cause == Panic || e.Cause == DataRace || e.Cause == Sanitizer
+}
 
 // Kind returns the kind of the failure, in a run with these peers. Users' scripts rely on these
 // spellings, so they do not follow the messages.
@@ -57,6 +60,8 @@ func (e *AbortError) Kind(peers []string) record.FailureKind {
 	switch e.Cause {
 	case DataRace:
 		return "data-race"
+	case Sanitizer:
+		return crew.Symptom(e.Why, peers)
 	case Exited:
 		return "it-ended-before-the-run-was-complete"
 	case ExitedCleanly:

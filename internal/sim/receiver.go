@@ -101,6 +101,8 @@ func (r *Receiver) outcome(end *TaskResult) (logs map[string]string, err error) 
 	switch {
 	case end.Err != "":
 		return nil, errors.New(end.Err)
+	case end.Sanitizer != nil:
+		return nil, end.Sanitizer.abortError(r.seed)
 	case end.Stalled:
 		return nil, NoProgress(r.seed, Hang{Why: end.Stderr})
 	case end.Failed || r.result == nil:

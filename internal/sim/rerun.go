@@ -13,7 +13,9 @@ import (
 
 // mayBeInSlot reports whether a guest in a slot may have caused the abort. It is false for the race
 // detector and for unmodified programs, which run only in processes.
-func (e *AbortError) mayBeInSlot() bool { return e.Cause != DataRace && e.hang.Program == "" }
+func (e *AbortError) mayBeInSlot() bool {
+	return e.Cause != DataRace && e.Cause != Sanitizer && e.hang.Program == ""
+}
 
 // rerunWithProcesses runs a spec again with a real process for each guest. first is the error of
 // its run in slots. That error is not reliable: a guest may have needed a real process, a guest in

@@ -38,6 +38,8 @@ type TaskResult struct {
 	// Stalled is set if the worker has given up, because the run can never make progress again.
 	// Stderr then has the reason in its first line, and may have stacks after it.
 	Stalled bool
+	// Sanitizer is the report that has ended the run, or nil.
+	Sanitizer *SanitizerReport
 	// NeedsProcesses is set with Err if the run can succeed with Spec.Processes.
 	NeedsProcesses bool
 	// Lacked are the unsupported system calls that programs made, and Hidden are the real files

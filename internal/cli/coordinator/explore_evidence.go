@@ -100,9 +100,11 @@ func partOf(line string, faultsListed bool) evidencePart {
 		return evidencePart{name: label, shown: 2, fromEnd: true}
 	case "state": // any peer of a small group may be the one that differs
 		return evidencePart{name: label, shown: 5}
+	case "waits":
+		return evidencePart{name: label, shown: 3}
 	case "stack", "abort":
 		return evidencePart{name: label, shown: 6}
-	case "cause", "blocked", "last", "later,", "help:":
+	case "cause", "blocked", "last", "later,", "help:", "signal":
 		return evidencePart{name: label, shown: 2}
 	case "note": // never shown: it only counts changes that the run omitted
 		return evidencePart{name: label}

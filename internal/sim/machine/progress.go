@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
 // This file detects a simulated program in an endless loop. Only one process runs at a time, and
@@ -47,8 +49,11 @@ func (p *Process) Unwatched(f func()) {
 
 // Stackless is an Instance whose stack is unknown.
 type Stackless interface {
-	// Computing names the program that has been computing for long. Another goroutine calls it, at any time.
-	Computing() string
+	// Computing names the program that has been computing for long, and a place in its code, or "".
+	// Another goroutine calls it, at any time.
+	Computing() (program, place string)
+	// Waits names the program, and describes each of its threads. The process must not be running.
+	Waits() (program string, threads []ThreadWait)
 }
 
 // Loop describes a program that may be in an endless loop.
@@ -74,9 +79,12 @@ func (w *World) Progress() (steps uint64, loop Loop) {
 	}
 	const text = "%s is in an endless loop: %s neither waits for anything nor ends"
 	if s, is := r.instance.(Stackless); is {
-		const hint = "\nIf the loop waits for another thread, let it call sched_yield, sleep or read the clock."
-		program := s.Computing()
-		return steps, Loop{Why: fmt.Sprintf(text+hint, r.name, program), Machine: r.name, Program: program}
+		program, place := s.Computing()
+		why := fmt.Sprintf(text, r.name, program)
+		if place != "" {
+			why += "\nIt makes no system calls, and was last seen at " + phrase.Clean(phrase.Shorten(place)) + "."
+		}
+		return steps, Loop{Why: why, Machine: r.name, Program: program}
 	}
 	why := fmt.Sprintf(text, r.name, "it")
 	if noProgress {

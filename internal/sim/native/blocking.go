@@ -3,6 +3,7 @@
 package native
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -65,6 +66,27 @@ func (p *Process) NewCall(trap uint64) Call { return Call{Trap: trap, Began: p.N
 // CanRepeat reports whether one of the files for which a call waits is ready.
 func (p *Process) CanRepeat(c *Call) bool {
 	return slices.ContainsFunc(c.waits, func(w handleWait) bool { return p.events(w.handle, w.events) != 0 })
+}
+
+// AwaitedFile describes the single file or socket for which a call waits, or returns "".
+func (p *Process) AwaitedFile(c *Call) string {
+	if c.held == nil {
+		return ""
+	}
+	switch d := p.Description(c.held.handle); {
+	case d.File != nil && d.File.Stat().Type == machine.TypePipe:
+		return "pipe"
+	case d.File != nil:
+		return d.File.Path()
+	case d.Socket == nil:
+		return ""
+	case d.Socket.LocalType() != 0:
+		return "Unix socket"
+	case d.Socket.Remote().IsValid():
+		return d.Socket.Remote().String()
+	default:
+		return fmt.Sprint("port ", d.Socket.Local().Port())
+	}
 }
 
 func (p *Process) releaseAll(waits []handleWait) {

@@ -51,18 +51,20 @@ func (c *Crew) end(i *instance, why string) error {
 		c.markEnded(i)
 		return nil
 	}
-	limit := killGrace // nothing depends on a peer at the end of the run
-	if why == "stop" {
-		limit = max(c.endTimeout(), c.opt.StepTimeout)
-	}
-	killed := endProcess(i.process, limit)
-	<-i.ended
-	if why != "stop" {
+	if why != "stop" { // nothing depends on a peer at the end of the run
+		endProcess(i.process)
+		<-i.ended
 		return nil
 	}
-	if killed {
-		return &killedError{i.peer.Name, limit}
+	_ = i.process.Signal(Terminate)
+	if limit := max(c.endTimeout(), c.opt.StepTimeout); !closedWithin(i.process.Done(), limit) {
+		err := &killedError{i.peer.Name, limit, c.Waits(i.peer.Name)}
+		_ = i.process.Signal(Kill)
+		<-i.process.Done()
+		<-i.ended
+		return err
 	}
+	<-i.ended
 	// Many servers end with an error after SIGTERM, and some log "fatal error: …".
 	// So the exit status must also be that of a panic.
 	if kind := c.panicOf(i); kind != "" && panicStatus().MatchString(i.exitStatus()) {
@@ -86,6 +88,7 @@ func (c *Crew) panicOf(i *instance) record.FailureKind {
 type killedError struct {
 	peer  string
 	after time.Duration
+	waits []string // see Crew.Waits
 }
 
 func (e *killedError) Error() string {
@@ -93,7 +96,9 @@ func (e *killedError) Error() string {
 		e.peer, e.after)
 }
 
-func (e *killedError) Unwrap() error { return &record.Verdict{Summary: e.Error(), Kind: didNotEnd} }
+func (e *killedError) Unwrap() error {
+	return &record.Verdict{Summary: e.Error(), Kind: didNotEnd, Details: e.waits}
+}
 
 // endAttached tells an attached peer to end.
 func (c *Crew) endAttached(i *instance, s *session) error {
@@ -105,7 +110,7 @@ func (c *Crew) endAttached(i *instance, s *session) error {
 		c.markEnded(i)
 		return &record.Verdict{Summary: fmt.Sprintf("%s did not exit within %s", i.peer.Name, c.endTimeout()), Kind: didNotEnd}
 	}
-	endProcess(i.process, killGrace)
+	endProcess(i.process)
 	<-i.ended
 	summary := fmt.Sprintf("%s did not exit within %s, and was terminated", i.peer.Name, c.endTimeout())
 	return &record.Verdict{Summary: summary, Kind: didNotEnd}
@@ -119,15 +124,14 @@ func (c *Crew) markEnded(i *instance) {
 	c.instanceEnded(i)
 }
 
-// endProcess asks a process to end, and kills it after a time. The process may have ended already.
-func endProcess(p Process, limit time.Duration) (killed bool) {
+// endProcess asks a process to end, and kills it after killGrace. It may have ended already.
+func endProcess(p Process) {
 	_ = p.Signal(Terminate)
-	if closedWithin(p.Done(), limit) {
-		return false
+	if closedWithin(p.Done(), killGrace) {
+		return
 	}
 	_ = p.Signal(Kill)
 	<-p.Done()
-	return true
 }
 
 // failedAtEnd returns an error if a peer has left as requested but its process failed. ReportDeaths
@@ -194,7 +198,7 @@ func (c *Crew) Close() {
 		case i.endedBy == "quit": // a command has ended it; the exit status was not checked yet
 			i.endErr = c.failedAtEnd(i)
 		default: // the stream was lost, but the process may still run
-			ending.Go(func() { endProcess(i.process, killGrace) })
+			ending.Go(func() { endProcess(i.process) })
 		}
 	}
 	ending.Wait()

@@ -18,6 +18,7 @@ import (
 // blocked. If peers is empty, it lists the flows of all peers.
 func (c *Crew) Facts(run *record.Run, moment time.Duration, peers []string) record.Explanation {
 	out := record.Explanation{Moment: moment, Peers: peers, Faults: run.FaultsBefore(moment).Lines()}
+	out.Signals = c.signalsBefore(moment, peers)
 	if n := c.Missed(); n > 0 {
 		out.Faults = append(out.Faults, fmt.Sprintf("this fault list may be incomplete; events lost: %d", n))
 	}

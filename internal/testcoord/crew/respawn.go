@@ -89,6 +89,10 @@ func (r *respawningProcess) ended(p Process) {
 		kind := r.crew.crashKind(p)
 		warning := record.Respawned.At([]string{r.instance.Peer}, "%s exited on its own at %s (%s); restarting after %s",
 			r.instance.Peer, record.Seconds(now), kind, phrase.Duration(r.pause))
+		_, h := r.state()
+		if s := r.crew.diagnose(r.instance.Peer).Signals; len(s) > 0 && s[len(s)-1].Ago <= now-h.since {
+			warning.Text += "; " + s[len(s)-1].Text
+		}
 		warning.Topic = string(kind) // so that a frequent crash does not hide a rare one
 		r.crew.warn(warning)
 		r.recordPause(status, true)

@@ -82,6 +82,7 @@ func (c *Crew) startTimeoutError(names []string, errs []error, limit time.Durati
 			details = append(details, name+": "+f.Summary)
 		}
 	}
+	details = append(c.Waits(missing...), details...)
 	if !attached {
 		return &record.Verdict{Summary: c.notAttached(missing), Kind: notAttached, Details: details}
 	}
@@ -164,7 +165,11 @@ func (c *Crew) awaitReady(ctx context.Context, i *instance) error {
 		if ctx.Err() != nil {
 			return err
 		}
-		return &record.Verdict{Summary: i.peer.Name + " is not ready: " + err.Error(), Kind: notReady, Details: c.tail(i.process)}
+		details := c.tail(i.process)
+		if !errors.Is(err, ErrNotRun) { // a "ready" line has reached its own timeout
+			details = append(c.Waits(i.peer.Name), details...)
+		}
+		return &record.Verdict{Summary: i.peer.Name + " is not ready: " + err.Error(), Kind: notReady, Details: details}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

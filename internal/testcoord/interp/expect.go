@@ -14,6 +14,7 @@ import (
 // the output of the latest command.
 func (f *stepRunner) runExpect(ctx context.Context, e *suite.Expect) error {
 	f.failure.topic = checkTopic{members: expect.AboutMembers(e.Predicate.V), awaits: e.When == expect.Within}
+	f.failure.timeout = e.Limit.V
 	v, unmet, err := f.watch(ctx, e, f.names)
 	if err != nil {
 		return err

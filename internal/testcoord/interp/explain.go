@@ -22,6 +22,7 @@ import (
 type failureInfo struct {
 	topic      checkTopic
 	violatedAt time.Duration    // 0 if only the end of the check has shown the failure
+	timeout    time.Duration    // of a step that awaits a state
 	evidence   *record.Evidence // may be nil
 	unmet      []expect.Unmet   // the expectations that have failed
 	blocksRun  bool             // later steps need this one's result, so even an inconclusive one ends the run

@@ -33,6 +33,7 @@ func (f *stepRunner) runRetry(ctx context.Context, r *suite.Retry) error {
 			return err
 		}
 	}
+	f.failure.timeout = want.Limit
 	ctx, cancel := context.WithTimeoutCause(ctx, want.Limit, fmt.Errorf("timed out after %s", want.Limit))
 	defer cancel()
 	first := f.coord.Send(ctx, f.names, lines)

@@ -26,6 +26,7 @@ func (f *stepRunner) runExpectRule(ctx context.Context, e *suite.ExpectRule) err
 	}
 	r.Ended, r.Every = phrase.Without(names, f.names), f.step.Every
 	f.failure.topic = checkTopic{members: e.Probe.V.AboutMembers(), awaits: e.When != expect.Always}
+	f.failure.timeout = r.Limit
 	f.signalStarted()
 	var found []string
 	var v record.Verdict

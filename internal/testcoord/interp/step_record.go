@@ -48,6 +48,7 @@ func (f *stepRunner) end(ctx context.Context, err error) bool {
 			s.FailureKind = timeLimit
 		}
 		s.Explanation = f.coord.explain(f.failure, f.failedPeers())
+		s.Details = append(s.Details, f.waits()...)
 		s.Hint = cmp.Or(s.Hint, f.initHint(), f.programHint(s.Explanation))
 	}
 	f.write(record.Change{Step: s})

@@ -93,8 +93,11 @@ func (t *thread) pushFrame(info signalInfo, later signalSet) {
 }
 
 func (t *thread) sigreturn(args) int64 {
+	if t.regs.Rsp == t.fault.contextAt() {
+		t.fault = handledFault{}
+	}
 	if native.Try(t.popFrame) != 0 {
-		t.Die(int32(unix.SIGSEGV))
+		t.dieOf(badFrame)
 	}
 	return int64(t.regs.Rax)
 }

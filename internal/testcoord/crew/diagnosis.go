@@ -1,0 +1,66 @@
+package crew
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// Diagnoser is a Machine that can look into its processes, without any effect on them.
+type Diagnoser interface {
+	Diagnose() Diagnosis
+}
+
+// Diagnosis has facts about the processes of a machine.
+type Diagnosis struct {
+	// Signals has the oldest first.
+	Signals []FatalSignal
+	// Waits has a line for each running program of the peer, with the calls in which its threads wait.
+	Waits []string
+}
+
+// FatalSignal describes the death of a process.
+type FatalSignal struct {
+	Text string
+	Ago  time.Duration
+}
+
+// diagnosisShown limits the lines of a failure about signals, and those about waits.
+const diagnosisShown = 4
+
+func (c *Crew) diagnose(name string) Diagnosis {
+	if p := c.peer(name); p != nil {
+		if m, can := p.machine.(Diagnoser); can {
+			return m.Diagnose()
+		}
+	}
+	return Diagnosis{}
+}
+
+// Waits returns the details for a timeout at some peers: the calls in which their threads wait now.
+func (c *Crew) Waits(peers ...string) (lines []string) {
+	for _, name := range peers {
+		for _, text := range c.diagnose(name).Waits {
+			lines = append(lines, name+": "+text)
+		}
+	}
+	return phrase.Each(phrase.FirstLines(lines, diagnosisShown), func(line string) string { return record.WaitsLabel + line })
+}
+
+// signalsBefore describes the fatal signals at some peers up to a moment. No peers means all.
+func (c *Crew) signalsBefore(moment time.Duration, peers []string) (lines []string) {
+	if len(peers) == 0 {
+		peers = c.Names()
+	}
+	for _, name := range peers {
+		for _, s := range slices.Backward(c.diagnose(name).Signals) {
+			if at := c.Now() - s.Ago; at <= moment {
+				lines = append(lines, fmt.Sprintf("%s at %s: %s", name, record.Seconds(at), s.Text))
+			}
+		}
+	}
+	return phrase.FirstLines(lines, diagnosisShown)
+}
