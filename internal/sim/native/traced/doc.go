@@ -11,7 +11,7 @@
 //
 // No program is executed by the real kernel. Each world has one empty process, the template, and execve forks
 // it and maps the program into it. So all addresses are the same in each run, even where a container forbids
-// turning address randomization off. See layout.go, sanitizer.go, and preload.go for programs that start often.
+// turning address randomization off. See layout.go, and preload.go for programs that start often.
 //
 // # One thread runs at a time
 //

@@ -5,7 +5,6 @@ package traced
 import (
 	"cmp"
 	"fmt"
-	"path"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -54,7 +53,7 @@ func (p *process) dieOf(info signalInfo) {
 	isCrash := crashSignals.has(s)
 	if !p.Ended() && (isCrash || p.IsFirst() && !endRequests.has(s)) {
 		p.ReportSignal(machine.FatalSignal{
-			Program: path.Base(p.Executable), Name: signalName(s), Origin: p.originOf(info), IsCrash: isCrash,
+			Program: p.baseName, Name: signalName(s), Origin: p.originOf(info), IsCrash: isCrash,
 		})
 	}
 	p.Die(s)

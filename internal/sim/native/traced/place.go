@@ -107,5 +107,5 @@ func (p *process) Waits() (program string, threads []machine.ThreadWait) {
 		}
 		threads = append(threads, w)
 	}
-	return path.Base(p.Executable), threads
+	return p.baseName, threads
 }
