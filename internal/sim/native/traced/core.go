@@ -24,7 +24,7 @@ import (
 // simulator knows the registers, the IDs and the auxiliary vector. Untouched memory becomes holes.
 
 const (
-	// A larger private area, such as the shadow memory of a sanitizer, would take minutes to search.
+	// A larger private area would take minutes to search.
 	maxPrivateInCore = 256 << 30
 	// Another process may have written any shared page, so all are read, which makes them resident.
 	maxSharedInCore = 256 << 20
@@ -46,9 +46,9 @@ func (p *process) WriteCore(f *os.File, limit int64) (CoreInfo, error) {
 	if err != nil {
 		return CoreInfo{}, err
 	}
-	// Leave out mere reservations, Linux's own vDSO, and the simulator's data.
+	// Leave out mere reservations, Linux's own vDSO, the simulator's data, and a sanitizer's shadow memory.
 	areas = slices.DeleteFunc(areas, func(a native.Area) bool {
-		return a.Access[0] != 'r' || strings.HasPrefix(a.Name, "[v") || a.At == dataAt
+		return a.Access[0] != 'r' || strings.HasPrefix(a.Name, "[v") || a.At == dataAt || p.isShadow(a)
 	})
 	notes, notesAt := p.coreNotes(areas), headerSize+uint64(1+len(areas))*uint64(segmentHeaderSize)
 	segments := []elf.Prog64{{Type: uint32(elf.PT_NOTE), Off: notesAt, Filesz: uint64(len(notes)), Align: 4}}
