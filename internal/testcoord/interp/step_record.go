@@ -49,6 +49,7 @@ func (f *stepRunner) end(ctx context.Context, err error) bool {
 		}
 		s.Explanation = f.coord.explain(f.failure, f.failedPeers())
 		s.Hint = cmp.Or(s.Hint, f.initHint(), f.coord.MissingFileHint(s.Peers, f.failureText()))
+		s.Details = append(s.Details, f.waits()...)
 	}
 	f.write(record.Change{Step: s})
 	f.coord.evaluator.Wake() // the step may have changed a state that an invariant samples
