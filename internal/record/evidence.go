@@ -28,10 +28,6 @@ type Evidence struct {
 	Loss *Loss `json:"-"`
 }
 
-// Loss is the period in which an acknowledged value was lost. From is the time of its write. To is
-// the time from which all reads have missed it.
-type Loss struct{ From, To time.Duration }
-
 // Evidence returns the operations and events of the violation, and the messages of these events.
 func (v Violation) Evidence() *Evidence {
 	out := &Evidence{Operations: v.Operations, Events: v.Proof}

@@ -15,6 +15,9 @@ import (
 type Explanation struct {
 	// Moment is when the failure happened. A check may report it much later.
 	Moment time.Duration `json:"moment_ns,omitempty"`
+	// LostAt is when an acknowledged value can have been lost, or 0. Moment is then the time of the
+	// final read that proves the loss.
+	LostAt time.Duration `json:"lost_at_ns,omitempty"`
 	// Peers are the peers at which it happened, as far as they are known.
 	Peers []string `json:"peers,omitempty"`
 	// Causes has a line for each cause of the failure that is known.
@@ -137,38 +140,6 @@ func (all Faults) Lines() (lines []string) {
 	}
 	for _, e := range latest {
 		lines = append(lines, e.String())
-	}
-	return lines
-}
-
-// LinesAround is like Lines, but selects the faults that most likely caused the loss of an
-// acknowledged value. The best candidates took a peer down while the value was lost. Next are the
-// other faults of that period, and then those after it, because a value may still have been in
-// transit when a read first missed it.
-func (all Faults) LinesAround(loss Loss) []string {
-	const down, during, after, before = 0, 1, 2, 3
-	rank := func(e Episode) (class int, distance time.Duration) {
-		switch {
-		case e.From > loss.To:
-			return after, e.From - loss.To
-		case e.To < loss.From:
-			return before, loss.From - e.To
-		case e.Down != "":
-			return down, loss.To - e.From
-		}
-		return during, loss.To - e.From
-	}
-	nearest := slices.SortedStableFunc(slices.Values(all), func(a, b Episode) int {
-		classA, distanceA := rank(a)
-		classB, distanceB := rank(b)
-		return cmp.Or(classA-classB, cmp.Compare(distanceA, distanceB))
-	})
-	if len(nearest) <= faultsListed {
-		return all.Lines()
-	}
-	lines := phrase.Each(all.withCorruptions(nearest[:faultsListed]), Episode.String)
-	if more := len(all) - len(lines); more > 0 {
-		lines = append(lines, "and "+phrase.Counted(more, "other fault"))
 	}
 	return lines
 }

@@ -106,6 +106,8 @@ func (r *Run) FailureTime() time.Duration {
 	switch failures := r.Failures(); {
 	case len(failures) == 0:
 		return 0
+	case failures[0].LostAt != 0:
+		return failures[0].LostAt + margin
 	case failures[0].Moment != 0:
 		return failures[0].Moment + margin
 	default:

@@ -19,6 +19,8 @@ type pageFailure struct {
 	// Changed is the time of the application's last change, if the failure is a condition that
 	// never became true. The page then opens at that time.
 	Changed *int64 `json:"changed"`
+	// Lost is when an acknowledged value can have been lost. If it is set, the page opens there.
+	Lost *int64 `json:"lost,omitempty"`
 	// Subject is the command or metric that a failed rule (a check over the state of all peers) has
 	// polled. Members is set if the failure is about group membership.
 	Subject string `json:"subject,omitempty"`
@@ -71,6 +73,9 @@ func failureOf(r *record.Run) *pageFailure {
 	if first.LastChange != nil {
 		f.Changed = new(first.Focus().Microseconds())
 	}
+	if first.LostAt != 0 {
+		f.Lost = new(first.LostAt.Microseconds())
+	}
 	// A rule's step ends only once the violation is confirmed. Use the earlier moment at which it
 	// occurred.
 	if e.Subject != "" && first.Moment > 0 {
@@ -117,5 +122,5 @@ func (f *pageFailure) focus(r *record.Run) time.Duration {
 	if f == nil {
 		return r.Duration
 	}
-	return time.Duration(*cmp.Or(f.Changed, &f.At)) * time.Microsecond
+	return time.Duration(*cmp.Or(f.Lost, f.Changed, &f.At)) * time.Microsecond
 }

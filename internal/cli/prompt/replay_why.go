@@ -93,6 +93,9 @@ func failureTrail(run *record.Run, failure record.Explanation, timeline record.T
 	for _, c := range timeline.Changes {
 		add(*c.At, "change", c.Text)
 	}
+	if failure.LostAt != 0 {
+		add(failure.LostAt, "loss", "the value can have been lost here")
+	}
 	if failure.LastChange != nil {
 		// Focus is the time of that change, if it is known.
 		add(failure.Focus(), "last", "change: "+failure.LastChange.Text)

@@ -116,10 +116,11 @@ function drawMoment(g) {
     g.append(svg("line", { x1: at, x2: at, y1: geo.top - 12, y2: geo.height - 18, class: "failure" }),
       svg("text", { x: at - 4, y: geo.top - 3, "text-anchor": "end", class: "halo of-failure" }, "✗ failure"));
   }
-  const changed = run.failure?.changed ?? NaN;
+  const changed = run.failure?.lost ?? run.failure?.changed ?? NaN;
+  const words = run.failure?.lost ? "possible loss" : "last change";
   if (inView(changed, changed) && x(run.failure.at) - x(changed) > 60) {
     g.append(svg("line", { x1: x(changed), x2: x(changed), y1: geo.top - 12, y2: geo.height - 18, class: "failure" }),
-      svg("text", { x: x(changed) - 4, y: geo.top - 3, "text-anchor": "end", class: "halo of-failure" }, "last change"));
+      svg("text", { x: x(changed) - 4, y: geo.top - 3, "text-anchor": "end", class: "halo of-failure" }, words));
   }
   if (!inView(moment.t, moment.t)) return;
   const at = x(moment.t);

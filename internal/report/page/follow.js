@@ -95,9 +95,8 @@ function steerFolds() {
     if (whole) lookAtAll();
     else look(from, to);
   };
-  const many = log.lanes.length > MANY;
-  $("group").checked = many;
-  $("fold").checked = many && !run.going;
+  $("group").checked = log.lanes.length > MANY;
+  $("fold").checked = !run.going;
   $("fold").disabled = run.going; // the last idle period may still end
   for (const id of ["group", "fold"]) $(id).addEventListener("change", change);
   change();

@@ -69,9 +69,10 @@ function momentOfURL() {
 
 // showFailure zooms to the first failure. It shows less time around it if there are many messages.
 // If a state never came true, it shows the last change instead, together with the faults next to that.
+// For a lost value, it shows the time from its write to its loss.
 function showFailure() {
-  const { changed, step, operations, messages } = run.failure, at = changed ?? run.failure.at;
-  const starts = changed === null ? [] : run.faults.map((f) => f.from).filter((t) => t <= run.failure.at);
+  const { lost, changed, step, operations, messages } = run.failure, at = lost ?? changed ?? run.failure.at;
+  const starts = changed === null && !lost ? [] : run.faults.map((f) => f.from).filter((t) => t <= run.failure.at);
   const from = Math.min(changed ?? run.failure.from, starts.findLast((t) => t <= at) ?? at, ...(messages ? log.messages.filter((m) => m.sent && proves.message(m)).map((m) => m.sent.t) : []));
   const to = starts.find((t) => t > at) ?? at;
   const crowded = (margin) => log.messages.filter((m) => m.sent && m.sent.t >= from - margin && m.sent.t <= at).length > 200;

@@ -55,16 +55,32 @@ function prepareRows() {
   rows.faults = run.faults.flatMap((fault) => fault.at.filter((s) => sideOf(fault, s.name) >= 0).map((s) => ({ to: span(), ...s, fault })));
   if (!run.going) findLost(rows.faults);
   arrange();
-  const times = [];
-  if (axis.fold && log.left === 0) { // a time whose events were left out only looks quiet
-    for (const e of log.events) if (memberKinds.get(e.k) || messageKinds.has(e.k) || e.k === "fault") times.push(e.t);
-    for (const s of run.steps) times.push(s.from, endOf(s));
-    for (const e of [...log.customs, ...log.traces]) times.push(e.t);
-    for (const s of subjects.list) for (const r of s.changes) times.push(r.t);
-    for (const o of [...run.operations, ...run.truths]) times.push(o.from, o.to ?? o.from);
-    for (const l of run.lives) times.push(l.from, l.to);
-  }
+  const times = axis.fold && log.left === 0 ? busyTimes() : []; // a time whose events were left out only looks quiet
   axis.folds = times.length ? foldsOf(times) : [];
+}
+
+// busyTimes returns the times that no fold may cover. Traffic during the wait for a lost value does not count.
+function busyTimes() {
+  const times = [], traffic = log.traces.map((e) => e.t);
+  for (const e of log.events) {
+    if (memberKinds.get(e.k) || e.k === "fault") times.push(e.t);
+    else if (messageKinds.has(e.k)) traffic.push(e.t);
+  }
+  for (const o of run.operations) traffic.push(o.from, o.to ?? o.from);
+  for (const s of run.steps) times.push(s.from, endOf(s));
+  for (const e of log.customs) times.push(e.t);
+  for (const s of subjects.list) for (const r of s.changes) times.push(r.t);
+  for (const t of run.truths) times.push(t.from, t.to ?? t.from);
+  for (const l of run.lives) times.push(l.from, l.to);
+  if (!run.failure?.lost) return times.concat(traffic);
+  const waitsFrom = lastNewRequest(run.failure.line);
+  return times.concat(run.failure.lost, traffic.filter((t) => t <= waitsFrom || t >= run.failure.at));
+}
+
+// lastNewRequest returns the time after which a workload only repeats requests, as it does with its final reads.
+function lastNewRequest(line) {
+  const firsts = gather(run.operations.filter((o) => o.workload === line), (o) => `${o.peer} ${o.line}`);
+  return firsts.reduce((latest, { item }) => Math.max(latest, item.to ?? item.from), 0);
 }
 
 // tellRows describes how the timeline is condensed.

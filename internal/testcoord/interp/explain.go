@@ -127,8 +127,12 @@ func (c *Coordinator) explain(fail failureInfo, peers []string) record.Explanati
 	out := c.Facts(run, moment, distinctPeers)
 	out.Evidence, out.AboutMembers = fail.evidence, fail.topic.members
 	// If an acknowledged value is gone, show the faults around its loss.
-	if fail.evidence != nil && fail.evidence.Loss != nil && c.Missed() == 0 {
-		out.Faults = run.FaultsBefore(moment).LinesAround(*fail.evidence.Loss)
+	if fail.evidence != nil && fail.evidence.Loss != nil {
+		faults := run.FaultsBefore(moment)
+		out.LostAt = faults.TimeOf(*fail.evidence.Loss)
+		if c.Missed() == 0 {
+			out.Faults = faults.LinesAround(*fail.evidence.Loss)
+		}
 	}
 	isMaelstromTest := c.opt.Wire != nil && !c.opt.Wire.Lenient
 	if !isMaelstromTest { // "maelstrom test" points to the logs of its nodes instead

@@ -27,8 +27,11 @@ func TestLossShowsItsFaults(t *testing.T) {
 	forgets := hiding(func(_ string, values []string, now time.Duration) []string {
 		return pick(now > time.Second, values[1:], values)
 	})
-	l, _, step := runStore(t, steps+"end\nworkload set add add read list recovery 1s for 13s", forgets)
-	if f := step.Faults; len(f) != 9 || !strings.HasPrefix(f[0], "kill bob") || f[8] != "and 3 other faults" {
+	l, r, step := runStore(t, steps+"end\nworkload set add add read list recovery 1s for 13s", forgets)
+	if at := r.FailureTime(); at.Round(time.Second) != time.Second || step.Moment < 13*time.Second {
+		t.Errorf("got a loss at %s that is proven at %s, want the times of the kill and of the final read", at, step.Moment)
+	}
+	if f := step.Faults; len(f) != 2 || !strings.HasPrefix(f[0], "kill bob") || f[1] != "and 10 other faults" {
 		t.Errorf("got the faults %q, want the kill first\n%s", f, &l.out)
 	}
 }
@@ -43,7 +46,7 @@ func TestMissingValuesHaveTheirKindAndAdvice(t *testing.T) {
 	}{
 		"one is stuck":         {"", "carol", oldest, "lost-values", `raise the "recovery"`},
 		"one is stuck, strict": {"strict\n", "carol", oldest, "replica-behind", `raise the "recovery"`},
-		"one has a hole":       {"strict\n", "carol", func(v []string) []string { return v[1:] }, "lost-values", `raise the "recovery"`},
+		"one has a hole":       {"strict\n", "carol", func(v []string) []string { return v[1:] }, "lost-values", ""},
 		"all are stuck":        {"strict\n", "alice bob carol", oldest, "lost-values", ""},
 	} {
 		l, _, step := runStore(t, c.header+set, hiding(func(peer string, values []string, _ time.Duration) []string {

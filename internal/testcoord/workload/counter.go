@@ -112,7 +112,6 @@ func (w *counter) converged() bool {
 
 func (w *counter) check() record.Verdict {
 	sum, right := w.expected()
-	most := 0
 	var wrong []*operation
 	var details, read []string
 	for _, o := range w.finalRound() {
@@ -120,7 +119,7 @@ func (w *counter) check() record.Verdict {
 		if !ok {
 			continue
 		}
-		most, read = max(most, count), append(read, o.Peer)
+		read = append(read, o.Peer)
 		line := fmt.Sprintf("%s  counts %d", o.Peer, count)
 		if !right(count) {
 			wrong = append(wrong, o)
@@ -130,7 +129,7 @@ func (w *counter) check() record.Verdict {
 	}
 	switch unread := phrase.Without(w.Peers, read); {
 	case len(wrong) > 0:
-		found := failedVerdict(wrongSum, w.advice(most > sum), details,
+		found := failedVerdict(wrongSum, w.advice(), details,
 			"%d of %d final reads are wrong: the sum of all additions is %d", len(wrong), len(details), sum)
 		return withEvidence(found, wrong[0])
 	case len(read) == 0:
@@ -142,17 +141,10 @@ func (w *counter) check() record.Verdict {
 	return record.CheckPassed.Verdict("every node reports %d", sum)
 }
 
-// advice says what to change if a sum is wrong.
-func (w *counter) advice(tooHigh bool) string {
-	messages, _ := w.wire.Stats()
-	switch {
-	case messages == 0:
-		return "the nodes never share their sums. Send them to the other nodes, or keep them in the service seq-kv"
-	case tooHigh && w.lowest == 0:
-		return "an addition was counted twice. Make retries idempotent, or replicate per-node totals"
-	case slices.ContainsFunc(w.wire.Nodes, func(id string) bool { return w.wire.Started(id) > w.ops[0].Start }):
-		return "an addition was lost, perhaps in a restart. On restart, recover the sum from a service or another node"
+// advice says what to change if a sum is wrong because the nodes have sent no message.
+func (w *counter) advice() string {
+	if messages, _ := w.wire.Stats(); messages > 0 || len(w.wire.Nodes) == 1 {
+		return ""
 	}
-	return "an addition was lost or has not propagated yet. Retry compare-and-set until it succeeds. seq-kv may answer reads " +
-		"with stale values until the same node writes something new"
+	return "the nodes never share their sums. Send them to the other nodes, or keep them in the service seq-kv"
 }

@@ -193,6 +193,6 @@ func (w *transactions) missedVerdict(kind record.FailureKind, what string, misse
 	}
 	v := failedVerdict(kind, "", details, "%d of %d committed transactions %s", len(missed), len(writers), what)
 	v = withEvidence(v, write, read)
-	v.Evidence.Loss = &record.Loss{From: write.Start, To: read.Start}
+	v.Evidence.Loss = &record.Loss{From: write.Start, To: write.End} // any later fault can have lost it
 	return v
 }

@@ -23,8 +23,7 @@ func (w echo) check() record.Verdict {
 			return withEvidence(failedVerdict(noAnswer, "", nil, "%s did not echo %s at %s: %s", o.Peer, asked, formatTime(o.Start), o.Err), o)
 		}
 		if asked != got {
-			const help = "the node mixes up concurrent requests. Keep separate state for each request"
-			return withEvidence(failedVerdict(wrongEcho, help, nil, "%s answered %s to %s at %s", o.Peer, got, asked, formatTime(o.Start)), o)
+			return withEvidence(failedVerdict(wrongEcho, "", nil, "%s answered %s to %s at %s", o.Peer, got, asked, formatTime(o.Start)), o)
 		}
 	}
 	return record.CheckPassed.Verdict("%d answers, all correct", len(w.ops))

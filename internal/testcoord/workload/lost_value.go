@@ -71,14 +71,14 @@ func (h *history) traceLostValue(v trackedValue, peers []string) *lostValueTrace
 		t.addLine(v.known.End, "%s returned it", v.known.Peer)
 		t.addEvidence(v.known)
 	}
+	loss := &record.Loss{From: v.add.Start, To: h.missedSince(v, t.lack)}
 	if forgotten != nil {
-		t.addLine(forgotten.Start, "%s still had the value, and lost it later", forgotten.Peer)
 		t.forgot = forgotten.Peer
+		loss = &record.Loss{From: forgotten.Start, To: h.missedSince(v, []string{t.forgot}), Seen: true}
+		t.addLine(loss.From, "%s still had the value, but no longer at %.2fs", t.forgot, loss.To.Seconds())
 		t.addEvidence(forgotten)
 	}
-	if !h.maelstromMode { // the explanation of the failure then lists the faults around the loss
-		t.evidence.Loss = &record.Loss{From: v.add.Start, To: h.missedSince(v, t.lack)}
-	}
+	t.evidence.Loss = loss
 	return t
 }
 
@@ -90,6 +90,8 @@ func (h *history) missedSince(v trackedValue, peers []string) (at time.Duration)
 		misses := func(o *operation) bool { return o.Peer == peer && o.isRead() && o.Passed() && o.startSeq > seen.endSeq }
 		if i := slices.IndexFunc(h.ops, misses); i >= 0 {
 			at = max(at, h.ops[i].End)
+		} else { // its latest read overlapped the one that had the value
+			at = max(at, h.values.readers[peer].latest.End)
 		}
 	}
 	return max(at, v.known.End)

@@ -112,8 +112,7 @@ func (w *register) check() record.Verdict {
 			givenUp++
 		case wrong != nil:
 			const shown = 6
-			const help = "a node answered with a stale value, or a write was lost. Let one node decide the order, or use lin-kv"
-			found := notLinearizable(help, fmt.Sprintf("key %d is not linearizable", key), wrong)
+			found := notLinearizable(fmt.Sprintf("key %d is not linearizable", key), wrong)
 			found.Details = found.Details[max(0, len(found.Details)-shown):]
 			return found
 		case len(all) > len(history): // some reads were ignored, so check with them too, but only warn

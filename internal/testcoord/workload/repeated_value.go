@@ -21,9 +21,8 @@ func (w *commandSet) checkRepeats(found record.Verdict) record.Verdict {
 	case found.Result == record.CheckViolated:
 		w.remarks = append(w.remarks, summary)
 	case w.Duplicates == "none":
-		const help = "each value was sent once. If the system retries a request or a job, make that idempotent"
 		v := repeated[0]
-		return withEvidence(failedVerdict(repeatedValues, help, w.repeatHistory(v), "%s", summary), v.add, v.repeated)
+		return withEvidence(failedVerdict(repeatedValues, "", w.repeatHistory(v), "%s", summary), v.add, v.repeated)
 	default:
 		w.remarks = append(w.remarks, summary+`, which "duplicates none" would forbid`)
 	}

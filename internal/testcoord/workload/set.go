@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -158,37 +159,34 @@ func (r *nodeRun) noteLargeValues() {
 	}
 }
 
-// advise adds the messages that carried a lost value to its trace, and returns advice on what to
-// change.
+// advise adds the messages that carried a lost value, and the restarts, to its trace. It returns
+// advice if they show what to change.
 func (w *set) advise(trace *lostValueTrace) (help string) {
-	help = trace.add.Peer + " never sent the value to another node. Send each new value to your neighbours"
-	noDropToBlame := true // so far, no message to a node that lacks the value was dropped
-	// Way returns the dropped messages that carried the value, and the last one that did.
-	for _, hop := range w.wire.Way(trace.number) {
+	hops := w.wire.Way(trace.number) // the dropped messages with the value, and the last one
+	if len(hops) == 0 && slices.Equal(trace.have, []string{trace.add.Peer}) {
+		help = trace.add.Peer + " never sent the value to another node. Send each new value to your neighbours"
+	}
+	for _, hop := range hops {
 		trace.evidence.Messages = append(trace.evidence.Messages, strconv.Itoa(hop.ID))
-		missed := slices.Contains(trace.lack, hop.Dest)
-		switch {
-		case hop.Lost != "":
+		advice := "" // a message that has arrived needs no retry
+		if hop.Lost == "" {
+			trace.addLine(hop.At, "%s → %s was the last message carrying the value", hop.Src, hop.Dest)
+		} else {
 			trace.addLine(hop.At, "%s → %s was dropped by %s", hop.Src, hop.Dest, hop.Lost)
-			if missed {
-				noDropToBlame = false
-				help = hop.Src + " did not retry. Resend a value until the neighbour acknowledges it"
-			}
-			continue
-		case missed:
-			help = hop.Dest + " received the value, but did not store it, or was too slow to read it"
-		case noDropToBlame:
-			help = hop.Dest + " did not forward the value. Send each new value to your neighbours"
+			advice = "a message with the value was dropped. Resend a value until the neighbour acknowledges it"
 		}
-		trace.addLine(hop.At, "%s → %s was the last message carrying the value", hop.Src, hop.Dest)
+		if slices.Contains(trace.lack, hop.Dest) {
+			help = advice
+		}
 	}
-	if trace.forgot != "" {
-		help = trace.forgot + " removed the value. Merge new values into the node's set instead of replacing it"
+	if trace.forgot != "" { // the value did arrive
+		help = ""
 	}
-	for _, id := range trace.lack {
-		if again := w.wire.Started(id); again > trace.known.End {
-			trace.addLine(again, "%s was restarted", id)
-			return id + " lost its in-memory state. After a restart, ask the neighbours for all values, or keep them in a file"
+	id, loss := cmp.Or(trace.forgot, trace.absent.Peer), trace.evidence.Loss
+	if again := w.wire.Started(id); again > trace.known.End {
+		trace.addLine(again, "%s was restarted", id)
+		if loss.Seen && loss.From < again && again < loss.To {
+			help = id + " had the value until its restart. Ask the neighbours for all values then, or keep them in a file"
 		}
 	}
 	return help

@@ -223,7 +223,7 @@ func spoilReads(txn any, change func(*shared, any) any) any {
 	return out
 }
 
-// TestAdvice checks that the help for an invalid run names its cause.
+// TestAdvice checks that the help for an invalid run names its cause, and is absent if that is unknown.
 func TestAdvice(t *testing.T) {
 	t.Parallel()
 	add := func(request object) bool { return request["type"] == "add" }
@@ -236,7 +236,7 @@ func TestAdvice(t *testing.T) {
 			if add(request) && len(s.values) > 20 {
 				s.values = s.values[:10]
 			}
-		}, "removed the value"},
+		}, ""},
 		"nodes that do not share": {"g-counter", func(s *shared, node string, request, _ object) {
 			if add(request) && node == "n0" {
 				s.sum -= request["delta"].(float64)
@@ -257,7 +257,8 @@ func TestAdvice(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if r, _ := checkNodes(t, test.workload, test.spoil); r.Result != record.CheckViolated || !strings.Contains(r.Help, test.want) {
+			r, _ := checkNodes(t, test.workload, test.spoil)
+			if r.Result != record.CheckViolated || !strings.Contains(r.Help, test.want) || test.want == "" && r.Help != "" {
 				t.Errorf("got %+v, want an invalid run and the help %q", r, test.want)
 			}
 		})
