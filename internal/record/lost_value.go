@@ -19,15 +19,15 @@ type Loss struct {
 }
 
 // around returns the faults that can have contributed to a loss, the nearest first: the outages
-// that began in its period, the other faults of that period, those after it, and those before it.
+// that began in its period, the other faults of that period, and then the rest.
 func (all Faults) around(loss Loss) Faults {
-	const down, during, after, before = 0, 1, 2, 3
+	const down, during, outside = 0, 1, 2
 	rank := func(e Episode) (class int, distance time.Duration) {
 		switch {
 		case e.From > loss.To:
-			return after, e.From - loss.To
+			return outside, e.From - loss.To
 		case e.To < loss.From:
-			return before, loss.From - e.To
+			return outside, loss.From - e.To
 		case e.Down != "" && e.From >= loss.From:
 			return down, e.From - loss.From
 		}
@@ -42,10 +42,10 @@ func (all Faults) around(loss Loss) Faults {
 	return nearest
 }
 
-// TimeOf returns when the nearest fault can have lost a value. If all faults had ended before the
-// period of the loss, it returns the end of that period.
+// TimeOf returns when a fault in the period of a loss can have caused it. Without such a fault, it
+// returns the end of the period.
 func (all Faults) TimeOf(loss Loss) time.Duration {
-	if nearest := all.around(loss); len(nearest) > 0 && nearest[0].To >= loss.From {
+	if nearest := all.around(loss); len(nearest) > 0 && nearest[0].During(loss.From, loss.To) {
 		return max(nearest[0].From, loss.From)
 	}
 	return loss.To

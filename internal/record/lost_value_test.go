@@ -15,7 +15,7 @@ func TestTimeOfLoss(t *testing.T) {
 		"the first outage":           {Loss{From: 5, To: 30, Seen: true}, 20},
 		"seen during a restart":      {Loss{From: 21, To: 30, Seen: true}, 25},
 		"written during a fault":     {Loss{From: 30, To: 35}, 30},
-		"in transit at a later kill": {Loss{From: 50, To: 55}, 60},
+		"missed before a later kill": {Loss{From: 50, To: 55}, 55},
 		"gone before a later kill":   {Loss{From: 50, To: 55, Seen: true}, 55},
 		"before all faults":          {Loss{From: 1, To: 2, Seen: true}, 2},
 		"after all faults":           {Loss{From: 80, To: 85}, 85},
