@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -84,7 +85,7 @@ func explainDisk(book *record.Book, c record.Change) {
 	case c.Problem != nil:
 		c.Problem.Disk = book.Run().LostAndRead(c.Problem.Moment, c.Problem.Peers)
 	case c.Step != nil && c.Step.Status == record.Failed:
-		c.Step.Disk = book.Run().LostAndRead(c.Step.Moment, nil)
+		c.Step.Disk = book.Run().LostAndRead(cmp.Or(c.Step.LostAt, c.Step.Moment), nil)
 	case c.Invariant != nil && !c.Invariant.OK:
 		c.Invariant.Disk = book.Run().LostAndRead(c.Invariant.Moment, nil)
 	}
