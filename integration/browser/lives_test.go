@@ -35,6 +35,7 @@ func TestBrowserRecognizesLives(t *testing.T) {
 	if s := eval[string](b, letters); s != "AS ·A" {
 		t.Errorf("beliefs are %s, want AS ·A", s)
 	}
+	b.click("#fold") // widths are now proportional to times
 	const wide = `[...document.querySelectorAll("#diagram .band")].filter(r => r.getAttribute("width") > 500).length`
 	if n := eval[int](b, wide); n != 2 {
 		t.Errorf("%d faults last to the end, want both", n)
