@@ -55,8 +55,7 @@ func (p *Prompt) lookupBuiltin(line string) (cmd builtin, rest string, ok bool) 
 	if second, _, _ := strings.Cut(rest, " "); cmd.argsOptional && rest != "" && !strings.HasPrefix(rest, "--") {
 		// "logs = …" assigns a variable. Otherwise the line calls the builtin if no peer or group
 		// has its name. If one has, the second word must name peers too, as in "logs alice", and
-		// even then a builtin with yieldsToPeer loses to a valid command for that
-		// peer.
+		// even then a builtin with yieldsToPeer loses to a valid command for that peer.
 		firstIsPeer, secondIsPeer := p.namesPeers(first), p.namesPeers(second)
 		switch {
 		case second == "=":
@@ -67,7 +66,8 @@ func (p *Prompt) lookupBuiltin(line string) (cmd builtin, rest string, ok bool) 
 			ok = secondIsPeer && (!cmd.yieldsToPeer || !p.suite.Accepts(line))
 		}
 	} else if cmd.yieldsToPeer && !cmd.argsOptional {
-		isForPeer := p.namesPeers(first) && p.suite.Accepts(line)
+		// If a peer is named "dump", the directory needs a slash, so that a mistyped command writes nothing.
+		isForPeer := p.namesPeers(first) && (!strings.Contains(second, "/") || p.suite.Accepts(line))
 		ok = second != "=" && !isForPeer
 	}
 	return cmd, rest, ok && (rest == "" || cmd.takesArgs)

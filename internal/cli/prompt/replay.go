@@ -177,9 +177,10 @@ func (r *replayRunner) at(text string) (string, error) {
 }
 
 // dump implements "dump".
-func (r *replayRunner) dump(ctx context.Context, dir string) (string, error) {
-	if dir == "" {
-		return "", errors.New(`missing directory; for example, type "dump out"`)
+func (r *replayRunner) dump(ctx context.Context, typed string) (string, error) {
+	dir, err := fileName(typed)
+	if err != nil || strings.HasPrefix(dir, "~") {
+		return "", errors.New(`dump takes one directory, without "~"; for example: dump ./out`)
 	}
 	defer r.showProgress("dumping")()
 	dumped, err := r.run.Dump(ctx, dir)

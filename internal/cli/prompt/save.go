@@ -217,7 +217,7 @@ func (d *suiteDraft) dropUnneeded() {
 	}
 }
 
-// fileName returns the file that the text after "save" names. Its quotes are optional.
+// fileName returns the file that the text after "save" or "dump" names. Its quotes are optional.
 func fileName(typed string) (string, error) {
 	words, err := command.Split(typed)
 	switch {

@@ -18,17 +18,16 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 // Index is the file that lists all cores of a peer, and all that was cut.
 const Index = "index.txt"
 
-// marker is the file that identifies the directory of a peer as part of a dump. It has the name of
-// that directory, so a copy that the user has made does not count.
-const marker = ".peerlab-dump"
-
+// isDumped reports whether a dump has made the directory of a peer. The marker has the name of that
+// directory, so a copy that the user has made does not count.
 func isDumped(dir, name string) bool {
-	text, _ := os.ReadFile(filepath.Join(dir, name, marker))
+	text, _ := os.ReadFile(filepath.Join(dir, name, suite.DumpMarker))
 	return string(text) == name
 }
 
@@ -59,10 +58,12 @@ func Prepare(dir string, peers []string) error {
 		}
 	}
 	for _, name := range peers {
-		if err := cmp.Or(err, os.Mkdir(filepath.Join(dir, name), 0o700)); err != nil {
-			return err
+		if err == nil {
+			err = os.Mkdir(filepath.Join(dir, name), 0o700)
 		}
-		err = os.WriteFile(filepath.Join(dir, name, marker), []byte(name), 0o600)
+		if err == nil {
+			err = os.WriteFile(filepath.Join(dir, name, suite.DumpMarker), []byte(name), 0o600)
+		}
 	}
 	return err
 }

@@ -27,6 +27,18 @@ func IsNeverCopied(name string) bool {
 	return name == ".git" || name == "__pycache__" || searchResult.MatchString(name)
 }
 
+// DumpMarker is the file that identifies the directory of a peer in a dump.
+const DumpMarker = ".peerlab-dump"
+
+// isDump reports whether a directory is that of a peer in a dump, or has nothing but dumps. "files"
+// skips it, because it would change later runs of the seed, and give its secrets to all peers.
+func isDump(dir string) bool {
+	inside, _ := os.ReadDir(dir) // addContents reports an error
+	isMarker := func(e fs.DirEntry) bool { return e.Name() == DumpMarker }
+	isOther := func(e fs.DirEntry) bool { return !e.IsDir() || !isDump(filepath.Join(dir, e.Name())) }
+	return slices.ContainsFunc(inside, isMarker) || len(inside) > 0 && !slices.ContainsFunc(inside, isOther)
+}
+
 // projectListing fills a ProjectPath.
 type projectListing struct {
 	*ProjectPath
@@ -84,7 +96,7 @@ func (l projectListing) addContents(dir Entry, skipped []fs.FileInfo) error {
 		base, kind := inside[i].Name(), inside[i].Type()
 		from, name := filepath.Join(dir.From, base), path.Join(dir.Name, base)
 		switch {
-		case IsNeverCopied(base):
+		case IsNeverCopied(base), kind.IsDir() && isDump(from):
 		case kind.IsDir() || kind.IsRegular():
 			err = l.add(from, name, skipped)
 		case kind == fs.ModeSymlink && !isAbsent(from):
