@@ -77,7 +77,7 @@ func (t *thread) noteComputing(ticks int) {
 	if ticks >= worthSymbols {
 		var r unix.PtraceRegs
 		t.real.getRegs(&r)
-		c.place = t.placeOf(r.Rip)
+		c.place = fmt.Sprintf("%s in process %d", t.placeOf(r.Rip), t.PID())
 	}
 	t.computing.Store(c)
 }
