@@ -33,14 +33,17 @@ type fileVersion struct {
 // LosePower is Machine.Tear if torn is set, and Disk.Crash otherwise. It returns what the disk has
 // lost, sorted by path.
 func (m *Machine) LosePower(torn bool) (lost []*LostFile) {
-	d, before, after := m.Disk, map[string]fileVersion{}, map[string]fileVersion{}
-	d.root.listVersions("", before)
+	d, atRisk := m.Disk, map[*inode]bool{}
+	for _, change := range d.journal {
+		atRisk[change.node], atRisk[change.replaced] = true, true
+	}
+	before := d.versions(atRisk)
 	if torn {
 		m.Tear()
 	} else {
 		d.Crash()
 	}
-	d.root.listVersions("", after)
+	after := d.versions(atRisk)
 	compare := func(at string) {
 		f := lossBetween(before[at], after[at])
 		if f == nil {
@@ -69,15 +72,33 @@ func (m *Machine) LosePower(torn bool) (lost []*LostFile) {
 	return lost
 }
 
-// listVersions adds all that is below the directory n, whose path is dir. It skips each tmpfs, which
-// no program expects to survive, and the spared directory, which is not the program's.
-func (n *inode) listVersions(dir string, byPath map[string]fileVersion) {
-	for name, e := range n.entries {
-		if at := dir + "/" + name; !e.isTmpfsRoot() && at != n.disk.Spared {
-			byPath[at] = fileVersion{e, e.data}
-			e.listVersions(at, byPath)
+// versions adds the files with unsynced data to atRisk, and returns by path all that is at or below
+// those inodes. It skips each tmpfs, which no program expects to survive, and the spared directory,
+// which is not the program's.
+func (d *Disk) versions(atRisk map[*inode]bool) map[string]fileVersion {
+	byPath := map[string]fileVersion{}
+	var visit func(dir *inode, dirPath string, all bool)
+	visit = func(dir *inode, dirPath string, all bool) {
+		for name, e := range dir.entries {
+			if e.kind == regular && (e.dirtySince != 0 || e.data != e.synced) {
+				atRisk[e] = true
+			}
+			wanted := all || atRisk[e]
+			if !wanted && len(e.entries) == 0 {
+				continue
+			}
+			at := dirPath + "/" + name
+			if e.isTmpfsRoot() || at == d.Spared {
+				continue
+			}
+			if wanted {
+				byPath[at] = fileVersion{e, e.data}
+			}
+			visit(e, at, wanted)
 		}
 	}
+	visit(d.root, "", false)
+	return byPath
 }
 
 // lossBetween returns the difference between two versions, without its path and time, or nil.
