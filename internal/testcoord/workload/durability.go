@@ -157,7 +157,7 @@ func (w *transactions) checkDurability() *record.Verdict {
 	}
 	switch active := w.serverFault(blocking(w.faults().Active())); {
 	case missing > 0 && active != "":
-		return new(inconclusive(nil, "the final reads lack %s, but %q is still active; heal this fault first",
+		return new(inconclusive(nil, "the final reads lack %s, but %q is still active",
 			phrase.Counted(missing, "committed write"), active))
 	case len(lost) > 0:
 		return new(w.missedVerdict(lostValues, "were lost", lost))

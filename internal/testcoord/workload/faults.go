@@ -145,7 +145,7 @@ func (h *history) unexcusedLosses(missing []trackedValue, reads []*operation) (l
 
 // blockedByFaultVerdict returns the verdict for missing values that a fault may hold back.
 func blockedByFaultVerdict(missing, all int, blockingFault string) record.Verdict {
-	return inconclusive(nil, "%d of %d values are missing, but %q may be blocking them; heal this fault first", missing, all, blockingFault)
+	return inconclusive(nil, "%d of %d values are missing, but %q may be blocking them", missing, all, blockingFault)
 }
 
 // separates reports whether a fault keeps one of some peers from talking to one of the others.
