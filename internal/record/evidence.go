@@ -25,7 +25,7 @@ type Evidence struct {
 	// Described is set if the text of the failure already shows the latest of these states in full.
 	Described bool `json:"-"`
 	// Loss is set if an acknowledged value is gone.
-	Loss *Loss `json:"-"`
+	Loss *Loss `json:"loss,omitempty"`
 }
 
 // Evidence returns the operations and events of the violation, and the messages of these events.

@@ -12,10 +12,11 @@ import (
 type Loss struct {
 	// From is the start of its write, or with Seen of the last read that returned it. From To on,
 	// all reads have missed it.
-	From, To time.Duration
+	From time.Duration `json:"from_ns"`
+	To   time.Duration `json:"to_ns"`
 	// Seen is set if a peer returned the value before it lost it. Otherwise, the value may still
 	// have been in transit at To, so a later fault can have lost it too.
-	Seen bool
+	Seen bool `json:"seen,omitempty"`
 }
 
 // around returns the faults that can have contributed to a loss, the nearest first: the outages

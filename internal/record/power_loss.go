@@ -78,33 +78,48 @@ func (r *Run) addLostRead(read LostRead) {
 	}
 }
 
-// LostAndRead describes the files that power losses had changed by a moment, and that were read
-// afterwards. It shows the few that were read last, each with its latest loss. No peers means all.
-func (r *Run) LostAndRead(moment time.Duration, peers []string) []string {
+// LostAndRead describes a few files that power losses had changed before a failure, and that were
+// read afterwards. For a lost value, it prefers the first power losses that can have taken it.
+// Otherwise, it prefers the latest reads. No peers means all.
+func (r *Run) LostAndRead(failure Explanation, peers []string) []string {
 	const most = 3
-	var reads []LostRead
-	losses := map[[2]string]int{} // by peer and path
-	for _, p := range slices.Backward(r.PowerLosses) {
-		if p.At > moment || len(peers) > 0 && !slices.Contains(peers, p.Peer) {
+	from, to := failure.Moment, failure.Moment
+	if e := failure.Evidence; e != nil && e.Loss != nil {
+		from = e.Loss.From
+		if e.Loss.Seen {
+			to = e.Loss.To
+		}
+	}
+	var during, before []LostRead
+	for _, p := range r.PowerLosses {
+		if p.At > to || len(peers) > 0 && !slices.Contains(peers, p.Peer) {
 			continue
 		}
 		for _, f := range slices.Backward(p.Files) {
-			if f.Read == 0 {
-				break
-			}
-			key := [2]string{p.Peer, f.Path}
-			losses[key]++
-			if losses[key] == 1 {
-				reads = append(reads, LostRead{p.Peer, p.At, f})
+			switch {
+			case f.Read == 0:
+			case p.At >= from:
+				during = append(during, LostRead{p.Peer, p.At, f})
+			default:
+				before = append(before, LostRead{p.Peer, p.At, f})
 			}
 		}
 	}
-	slices.SortStableFunc(reads, func(a, b LostRead) int { return cmp.Compare(b.File.Read, a.File.Read) })
+	slices.SortStableFunc(before, func(a, b LostRead) int { return cmp.Compare(b.File.Read, a.File.Read) })
+	var reads []LostRead
+	losses := map[[2]string]int{} // by peer and path
+	for _, read := range slices.Concat(during, before) {
+		key := [2]string{read.Peer, read.File.Path}
+		losses[key]++
+		if losses[key] == 1 {
+			reads = append(reads, read)
+		}
+	}
 	var lines []string
 	for _, read := range reads[:min(len(reads), most)] {
 		line := fmt.Sprintf("%s: power loss at %s %s", read.Peer, Seconds(read.LostAt), read.File)
-		if earlier := losses[[2]string{read.Peer, read.File.Path}] - 1; earlier > 0 {
-			line += "; " + phrase.Counted(earlier, "earlier power cut") + " changed it too"
+		if others := losses[[2]string{read.Peer, read.File.Path}] - 1; others > 0 {
+			line += "; " + phrase.Counted(others, "other power cut") + " changed it too"
 		}
 		lines = append(lines, line)
 	}

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -83,11 +82,11 @@ func (r *Receiver) Write(lines []byte) (int, error) {
 func explainDisk(book *record.Book, c record.Change) {
 	switch {
 	case c.Problem != nil:
-		c.Problem.Disk = book.Run().LostAndRead(c.Problem.Moment, c.Problem.Peers)
+		c.Problem.Disk = book.Run().LostAndRead(c.Problem.Explanation, c.Problem.Peers)
 	case c.Step != nil && c.Step.Status == record.Failed:
-		c.Step.Disk = book.Run().LostAndRead(cmp.Or(c.Step.LostAt, c.Step.Moment), nil)
+		c.Step.Disk = book.Run().LostAndRead(c.Step.Explanation, nil)
 	case c.Invariant != nil && !c.Invariant.OK:
-		c.Invariant.Disk = book.Run().LostAndRead(c.Invariant.Moment, nil)
+		c.Invariant.Disk = book.Run().LostAndRead(c.Invariant.Explanation, nil)
 	}
 }
 
