@@ -31,6 +31,7 @@ func TestBrowserRecognizesLives(t *testing.T) {
 	b := openTab(t, 1000, 800)
 	url := pageOf(t, r)
 	b.open(url)
+	b.click("#fold") // so that time is to scale
 	eval[bool](b, `(() => { const s = document.querySelector("#time"); s.value = s.max; s.dispatchEvent(new Event("input")); return true; })()`)
 	if s := eval[string](b, letters); s != "AS ·A" {
 		t.Errorf("beliefs are %s, want AS ·A", s)

@@ -70,6 +70,7 @@ func TestBrowserLinksStepsTimelineAndBeliefs(t *testing.T) {
 func TestBrowserClickOnTimeline(t *testing.T) {
 	b := openTab(t, 1280, 900)
 	b.open(pageOf(t, partition(t)))
+	b.click("#fold") // so that time is to scale
 	b.click("#zoom-all")
 	eval[bool](b, `(() => {
 		const box = document.querySelector("#diagram"), lane = document.querySelector("#diagram .lane").getBoundingClientRect();
