@@ -96,15 +96,15 @@ func run(ctx context.Context, args []string, std cmdline.Stdio, apps []func() ap
 func newRoot(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	root := &cobra.Command{
 		Use:   cmdline.ProgramName(),
-		Short: "a lab for peer-to-peer systems",
-		Long: cmdline.ProgramName() + " is a lab for peer-to-peer systems.\n\n" +
-			"It injects crashes and partitions, checks safety and liveness, and measures how a system scales.\n" +
-			"It simulates Go code and unmodified Linux programs deterministically. The same tests run on real\n" +
-			"processes and containers.",
-		Example: "  peerlab bootstrap\n" +
-			"  peerlab peer --bootstrap 127.0.0.1:7700 --name alice\n" +
-			"  peerlab run examples/chaos.lab\n" +
-			"  peerlab explore --fast --seeds 1..20 examples/chaos.lab",
+		Short: "test peer-to-peer and distributed systems",
+		Long: cmdline.ProgramName() + " tests peer-to-peer and distributed systems.\n\n" +
+			"It simulates Go code and unmodified Linux programs through partitions, crashes and power loss.\n" +
+			"It checks safety and liveness, shrinks failures, and reproduces them from a seed. The same tests\n" +
+			"run on real processes and containers. Each peer has a console for your own commands.",
+		Example: "  peerlab run --fast examples/chaos.lab\n" +
+			"  peerlab explore --fast --seeds 1..20 examples/chaos.lab\n" +
+			"  peerlab bootstrap\n" +
+			"  peerlab peer --bootstrap 127.0.0.1:7700 --name alice",
 		Version:       daemon.VersionLine(),
 		SilenceUsage:  true,
 		SilenceErrors: true,

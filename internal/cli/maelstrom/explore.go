@@ -37,7 +37,7 @@ func newExplore(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 		Long: "Simulates \"maelstrom test\" once for each seed, with the faults of --nemesis. It shrinks the fault\n" +
 			"schedule of a failure, and writes a suite that reproduces it. A node that is not in Go needs --fast.\n\n" +
 			"Exit codes: 0 all runs are valid, 1 otherwise, 254 invalid flag.",
-		Example:     "  peerlab maelstrom explore -w broadcast --bin . --time-limit 20 --rate 10 --nemesis partition",
+		Example:     "  peerlab maelstrom explore --fast -w broadcast --bin . --time-limit 20 --nemesis partition",
 		Annotations: map[string]string{cmdline.UsageCode: strconv.Itoa(exitUsage)},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			err := e.run(cmd, args)

@@ -57,7 +57,7 @@ func New(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 		Long: "Starts several nodes of a program, sends them requests, and checks the responses. The flags\n" +
 			"are those of \"maelstrom test\". Each run leaves its results in store/latest.\n\n" +
 			"Exit codes: 0 valid, 1 invalid, 2 unknown, 254 invalid flag.",
-		Example: "  peerlab maelstrom test -w echo --bin ./echo.py --node-count 1 --time-limit 10\n" +
+		Example: "  peerlab maelstrom test --fast -w echo --bin ./echo.py --node-count 1 --time-limit 10\n" +
 			"  peerlab maelstrom test -w broadcast --bin ./broadcast --time-limit 20 --rate 10 --nemesis partition",
 		Annotations: map[string]string{cmdline.UsageCode: strconv.Itoa(exitUsage)},
 		RunE:        t.test,
