@@ -31,7 +31,9 @@ func skipFsync() bool {
 	}
 	program := unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}
 
-	runtime.LockOSThread() // the thread that installs a filter needs no_new_privs
+	// The thread that installs a filter needs no_new_privs. So programs that the worker starts cannot
+	// gain privileges.
+	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	if unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != nil {
 		return false
