@@ -242,8 +242,7 @@ func (s *sampler) replaceFailedFlush(ctx context.Context, got expect.Sample) exp
 func (s *sampler) mayAnswerNextTime(got expect.Sample) bool {
 	p := s.peers[got.Peer]
 	justBegun := hasAnswered(p.lastNonSilent) || s.now()-p.lastNonSilent.Since < missTime
-	processHasAnswered := p.everAnswered && p.lastLife == got.Life
-	return isSilent(got) || got.Presence == expect.Failed && processHasAnswered && justBegun
+	return isSilent(got) || got.Presence == expect.Failed && p.answeredIn(got.Life) && justBegun
 }
 
 // randomHalf chooses at least one of the peers at random.

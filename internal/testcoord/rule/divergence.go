@@ -47,7 +47,7 @@ func (s *sampler) compare() (c historyComparison) {
 		heard := p.heardAt
 		// A watching peer would have reported a change within its usual latency, so its value was
 		// still current that long ago.
-		if p.isWatching(s.now()) && !p.inFlight {
+		if p.isWatching(s.now()) && !p.inFlight() {
 			heard = max(heard, s.now()-p.latency)
 			s.updateHistory(got, heard)
 		}
@@ -146,7 +146,7 @@ func (h *stateInvariant) checkDivergence() (together bool) {
 // stuck.
 func (s *sampler) mayHang(got expect.Sample) bool {
 	p := s.peers[got.Peer]
-	return p.isWatching(s.now()) && !p.inFlight && p.heardInRound < s.rounds
+	return p.isWatching(s.now()) && !p.inFlight() && p.heardInRound < s.rounds
 }
 
 // tooFastWarnings returns the warning for the rounds in which the values were apart, but changed

@@ -71,40 +71,6 @@ type sampler struct {
 	asking  sync.WaitGroup
 }
 
-// peerState is what a sampler knows about one peer.
-type peerState struct {
-	index          int // the peer's index in Rule.Peers
-	latest         expect.Sample
-	lastNonSilent  expect.Sample // the latest sample that is not Silent (running, but no answer)
-	beforeDeadline expect.Sample // the latest sample whose state began before the deadline
-	everAnswered   bool          // whether any sample had an answer
-	hadValue       bool          // whether any sample had a value to agree on
-	ran            bool          // whether any sample was not Absent (dead or frozen)
-	lastLife       int           // the number of the peer's process that last answered
-	violates       bool          // whether lastNonSilent is part of a violation
-	inFlight       bool          // whether a question has no answer yet
-	askedAt        time.Duration // when the latest question was sent
-	waitingSince   time.Duration // when the first question after the latest answer was sent
-	latency        time.Duration // how long the latest answer took
-	heardAt        time.Duration // when lastNonSilent was last confirmed
-	history        valueHistory  // only if the peers must agree
-
-	askedInRound, heardInRound int // the rounds of the latest question, and of the latest one with an answer
-
-	watched      expect.Sample // the peer reports when this Result changes; "" means no watch
-	noWatchUntil time.Duration // until when to start no watch
-	mustAsk      bool          // whether the next round must ask in spite of a watch
-	sawViolation bool          // whether a watch has seen a violation, so that the next round must not ask
-}
-
-// isWatching reports whether the peer will tell when its latest sample is no longer right.
-func (p *peerState) isWatching(now time.Duration) bool {
-	return p.watched.Result != "" && p.watched.Result == p.latest.Result && !p.mustAsk && now-p.askedAt < maxWatchAge
-}
-
-// answerTimeout is how long an answer may take before the peer counts as silent.
-func (p *peerState) answerTimeout() time.Duration { return samplePause + 4*p.latency }
-
 type sampleAnswer struct {
 	expect.Sample
 	at time.Duration
@@ -175,14 +141,14 @@ func (s *sampler) await(ctx context.Context, keepGoing func() bool) error {
 func (s *sampler) hasStaleAnswer() bool {
 	return s.backedOff && slices.ContainsFunc(s.rule.Peers, func(name string) bool {
 		p := s.peers[name]
-		return p.inFlight && hasAnswered(p.latest) && s.now()-p.heardAt > p.latency+samplePause
+		return p.inFlight() && hasAnswered(p.latest) && s.now()-p.heardAt > p.latency+samplePause
 	})
 }
 
 // forceAsking makes the next round ask the peers that watch their state, too.
 func (s *sampler) forceAsking() {
 	for _, p := range s.peers {
-		p.mustAsk = true
+		p.questionDueAt = 0
 	}
 }
 
@@ -207,9 +173,9 @@ func (s *sampler) round(ctx context.Context) {
 	var awaited []*peerState
 	for _, name := range s.rule.Peers {
 		p := s.peers[name]
-		if p.sawViolation {
-			p.sawViolation = false
-		} else if !p.inFlight && !p.isWatching(s.now()) {
+		if p.watch == watchSawViolation {
+			p.watch = watchNone
+		} else if !p.inFlight() && !p.isWatching(s.now()) {
 			s.ask(ctx, name)
 			if p.latency < samplePause {
 				awaited = append(awaited, p)
@@ -219,7 +185,7 @@ func (s *sampler) round(ctx context.Context) {
 	waiting, stop := context.WithTimeout(ctx, samplePause)
 	defer stop()
 	for _, p := range awaited {
-		for p.inFlight && waiting.Err() == nil {
+		for p.inFlight() && waiting.Err() == nil {
 			select {
 			case a := <-s.answers:
 				s.receive(a)
@@ -231,7 +197,7 @@ func (s *sampler) round(ctx context.Context) {
 		// The coordinator may know without an answer that the latest sample is out of date.
 		p, status := s.peers[name], s.evaluator.sampleWithoutAnswer(name)
 		restarted := status.Life != p.latest.Life
-		if !isSilent(status) || restarted || p.inFlight && s.now()-p.askedAt > p.answerTimeout() {
+		if !isSilent(status) || restarted || p.inFlight() && s.now()-p.askedAt > p.answerTimeout() {
 			s.setLatest(status, s.now())
 		}
 		s.watch(ctx, name)
@@ -242,7 +208,8 @@ func (s *sampler) round(ctx context.Context) {
 
 func (s *sampler) ask(ctx context.Context, name string) {
 	p := s.peers[name]
-	p.inFlight, p.mustAsk, p.askedAt, p.askedInRound = true, false, s.now(), s.rounds
+	p.askedAt, p.askedInRound = s.now(), s.rounds
+	p.questionDueAt = p.askedAt + maxWatchAge
 	if p.latest.Presence != expect.Silent {
 		p.waitingSince = p.askedAt
 	}
@@ -259,8 +226,8 @@ func (s *sampler) ask(ctx context.Context, name string) {
 func (s *sampler) watch(ctx context.Context, name string) {
 	p, result := s.peers[name], s.peers[name].latest.Result
 	mustStayTrue := !s.mayBackOff
-	if mustStayTrue && p.watched.Result == "" && result != "" && s.now() >= p.noWatchUntil {
-		p.watched = p.latest
+	if mustStayTrue && p.watch == watchNone && result != "" && s.now() >= p.noWatchUntil {
+		p.watch, p.watched = watchOpen, p.latest
 		s.asking.Go(func() { s.changes <- s.evaluator.sample(ctx, name, s.rule.Probes[name], result) })
 	}
 }
@@ -273,9 +240,9 @@ func (s *sampler) watchEnded(got expect.Sample) {
 	if !s.rule.countsPeers() || got.Result != "" && s.rule.sameState(p.watched, got) {
 		p.noWatchUntil = s.now() + watchPause
 	}
-	p.watched = expect.Sample{}
-	p.sawViolation = s.rule.Each && got.True
-	if p.sawViolation {
+	p.watch = watchNone
+	if s.rule.Each && got.True {
+		p.watch = watchSawViolation
 		s.setLatest(got, s.now())
 	}
 }
@@ -292,7 +259,7 @@ func (s *sampler) collect() {
 
 func (s *sampler) receive(a sampleAnswer) {
 	p := s.peers[a.Peer]
-	p.inFlight, p.latency, p.heardInRound = false, a.at-p.askedAt, p.askedInRound
+	p.latency, p.heardInRound = a.at-p.askedAt, p.askedInRound
 	if hasAnswered(p.latest) && a.Number < p.latest.Number { // a confirmation (see confirm.go) has already got a newer answer
 		return
 	}
@@ -310,7 +277,7 @@ func (s *sampler) setLatest(got expect.Sample, at time.Duration) {
 	if hasAnswered(got) {
 		p.lastLife = got.Life
 	} else if s.rule.Each && got.Presence == expect.Failed { // it violates the rule, unless the peer is still starting
-		got.True = p.everAnswered && p.lastLife == got.Life && s.evaluator.isRunning(got.Peer)
+		got.True = p.answeredIn(got.Life) && s.evaluator.isRunning(got.Peer)
 	}
 	if s.mayBackOff {
 		s.evaluator.backoff.resetIfChanged(p.latest, got)
@@ -328,9 +295,7 @@ func (s *sampler) setLatest(got expect.Sample, at time.Duration) {
 	if got.Since <= s.deadline {
 		p.beforeDeadline = got
 	}
-	p.everAnswered = p.everAnswered || got.Presence == expect.Answered
-	p.hadValue = p.hadValue || hasValue(got)
-	p.ran = p.ran || got.Presence != expect.Absent
+	p.progress = max(p.progress, progressOf(got))
 	p.latest = got
 	if got.Presence != expect.Silent {
 		p.lastNonSilent, p.heardAt = got, at
@@ -351,7 +316,7 @@ func (s *sampler) errIfNoneCanRun() error {
 // command.
 func (s *sampler) errIfAnyCannotRun() error {
 	for _, got := range s.samples() {
-		if (got.Invalid || got.WrongCode) && !s.peers[got.Peer].everAnswered {
+		if (got.Invalid || got.WrongCode) && s.peers[got.Peer].progress < everAnswered {
 			return fmt.Errorf("%s: %s", got.Peer, phrase.Clean(strings.TrimPrefix(got.Seen, expect.ErrorLabel)))
 		}
 	}

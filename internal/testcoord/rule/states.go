@@ -263,7 +263,7 @@ func (h *stateInvariant) awaitsValues() bool {
 
 // lostValue reports whether a peer has had a value to agree on, and now answers that it has none.
 func (h *stateInvariant) lostValue(s expect.Sample) bool {
-	return h.rule.Agree && s.Fit == expect.Lacking && h.peers[s.Peer].hadValue
+	return h.rule.Agree && s.Fit == expect.Lacking && h.peers[s.Peer].progress == everHadValue
 }
 
 // silenceIsExcused reports whether the rule may pass although some peers do not answer at its end.
@@ -372,7 +372,8 @@ func (h *stateInvariant) inconclusiveVerdict() record.Verdict {
 func (h *stateInvariant) peersWithoutValue() []string {
 	lacks := phrase.In(peersOf(h.withoutValue()))
 	return slices.DeleteFunc(slices.Clone(h.rule.Peers), func(name string) bool {
-		return !lacks(name) && (h.peers[name].everAnswered || !h.peers[name].ran)
+		ranWithoutAnswer := h.peers[name].progress == everRan
+		return !lacks(name) && !ranWithoutAnswer
 	})
 }
 
