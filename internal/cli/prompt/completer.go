@@ -128,7 +128,7 @@ func (c completer) values(placeholder string) []app.Suggestion {
 			peers, _ := c.suite.Select(name)
 			return app.Suggestion{Text: name, Description: phrase.List(peers)}
 		})
-	case "METRIC":
+	case "METRIC", expect.MetricPlaceholder:
 		return phrase.Each(expect.Metrics(c.Commands), func(m app.Metric) app.Suggestion {
 			return app.Suggestion{Text: m.Name, Description: m.Help}
 		})

@@ -31,13 +31,7 @@ func placeholderForms(placeholder string) (forms []string) {
 	case "AGREED":
 		forms = []string{"COMMAND", "metric METRIC", "event KIND"}
 	case "PREDICATE":
-		for _, w := range expect.Words {
-			for _, row := range w.Rows {
-				// The first column of a row in the manual may list several forms.
-				syntax := strings.Replace(row[0], "NAME[{TEST,…}]", "METRIC", 1)
-				forms = append(forms, strings.Split(syntax, "`, `")...)
-			}
-		}
+		forms = expect.Forms()
 	}
 	return forms
 }
@@ -52,8 +46,7 @@ func expandForm(form string) (out []string) {
 	}
 	for part := range strings.FieldsSeq(form) {
 		for _, choice := range placeholderForms(part) {
-			unescaped := strings.ReplaceAll(choice, `\|`, "|") // the manual's tables escape "|"
-			out = append(out, expandForm(strings.Replace(form, part, unescaped, 1))...)
+			out = append(out, expandForm(strings.Replace(form, part, choice, 1))...)
 		}
 		if out != nil {
 			return out

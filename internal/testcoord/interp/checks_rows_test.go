@@ -97,8 +97,7 @@ func allChecks() []check {
 // predicateChecks returns each predicate with within, never and always.
 func predicateChecks() (all []check) {
 	const (
-		events, names = "event KIND [TEST…] [x [OP] N]", `members include\|exclude NAMES`
-		output, json  = "output = TEXT`, `output ~ /RE/", "json PATH OP VALUE`, `json PATH ~ /RE/"
+		events, names = "event KIND [TEST…] [x [OP] N]", "members include|exclude NAMES"
 		metric        = "metric NAME[{TEST,…}] OP N"
 		answer        = "expect WHO [within D] answer COMMAND [json PATH] OP TEXT"
 	)
@@ -111,10 +110,10 @@ func predicateChecks() (all []check) {
 		{"members exclude [alice]", names, missesAlice},
 		{"event [voted] choice=[yes]", events, votes},
 		{"event [shown] text=[hello] x [1]", events, greetsOnce},
-		{"output = [leader]", output, toldRole},
-		{"output ~ [^lead]", output, toldRole},
-		{"json [role] = [leader]", json, toldStatus},
-		{"json [role] ~ [^lead]", json, toldStatus},
+		{"output = [leader]", "output = TEXT", toldRole},
+		{"output ~ [^lead]", "output ~ /RE/", toldRole},
+		{"json [role] = [leader]", "json PATH OP VALUE", toldStatus},
+		{"json [role] ~ [^lead]", "json PATH ~ /RE/", toldStatus},
 		{"roster size = [3]", "roster size OP N", fullRoster},
 		{"metric [leading] = [1]", metric, sign{}},
 		{"metric [errors_total] > [0]", metric, sign{}},
@@ -178,7 +177,7 @@ func stepChecks() []check {
 // ruleChecks returns each form of rule over each sort of condition or value: with within, with always, and as
 // an invariant.
 func ruleChecks() (all []check) {
-	const count, compare = `[at most\|least] N of WHO [within\|always D] CONDITION`, `WHO [within\|always D] agree on VALUE`
+	const count, compare = "[at most|least] N of WHO [within|always D] CONDITION", "WHO [within|always D] agree on VALUE"
 	for _, f := range []struct {
 		who, right, wrong string
 	}{
@@ -217,7 +216,7 @@ func ruleChecks() (all []check) {
 // "status" has a clock.
 func allPeersChecks() (all []check) {
 	const (
-		satisfy, each = `WHO [within\|always D] satisfy NAME`, "invariant WHO [within D] CONDITION"
+		satisfy, each = "WHO [within|always D] satisfy NAME", "invariant WHO [within D] CONDITION"
 		inJQ          = `rule in-jq = status jq 'all(.role == "leader")'`
 	)
 	add := func(line, header string, s sign, span span, covers ...string) {

@@ -12,8 +12,7 @@ import (
 )
 
 // This file exports the syntax of suite lines, for help and completion. Its source is the table of
-// keywords, whose rows are Markdown for the manual. One row may list several forms, separated by
-// "`, `".
+// keywords.
 
 // Form is one form of a line, as the manual describes it.
 type Form struct {
@@ -27,12 +26,13 @@ func Forms() []Form {
 	var out []Form
 	for _, of := range []map[string]*lineKind{kinds, labKinds} {
 		for _, word := range slices.Sorted(maps.Keys(of)) {
-			for _, r := range of[word].rows {
-				for line := range strings.SplitSeq(strings.ReplaceAll(r.line, `\|`, "|"), "`, `") {
-					if !of[word].header {
-						out = append(out, Form{line, markdownLink().ReplaceAllString(strings.ReplaceAll(r.meaning, "`", ""), "$1"), of[word].options})
-					}
-				}
+			kind := of[word]
+			if kind.header {
+				continue
+			}
+			for _, r := range kind.rows {
+				meaning := markdownLink().ReplaceAllString(strings.ReplaceAll(r.meaning, "`", ""), "$1")
+				out = append(out, Form{r.line, meaning, kind.options})
 			}
 		}
 	}

@@ -30,7 +30,8 @@ type lineKind struct {
 	options words.Options // what OPTIONS stands for in the rows
 }
 
-// docRow is a row of the reference manual: one form of a line, and its meaning.
+// docRow is a row of the reference manual: one form of a line as plain text, and its meaning as
+// Markdown.
 type docRow struct{ line, meaning string }
 
 // kinds maps the first word of a line to its kind. If that word is "lab", labKinds maps the second

@@ -28,9 +28,9 @@ type Rule struct {
 
 // ruleRows are the forms of RULE, for the manual and for completion.
 var ruleRows = []docRow{
-	{`[at most\|least] N of WHO [within\|always D] CONDITION`, "counts peers"},
-	{`WHO [within\|always D] agree on VALUE`, "compares them"},
-	{`WHO [within\|always D] satisfy NAME`, "checks their answers [together](#rules-over-all-peers)"},
+	{"[at most|least] N of WHO [within|always D] CONDITION", "counts peers"},
+	{"WHO [within|always D] agree on VALUE", "compares them"},
+	{"WHO [within|always D] satisfy NAME", "checks their answers [together](#rules-over-all-peers)"},
 }
 
 // ruleForm says what a rule asks of its peers.
