@@ -14,8 +14,8 @@
 //		peerlab.Main(app.New("hello", start, app.Func("hello greet WHO", "greet a member", (*hello).greet)))
 //	}
 //
-// Its commands work in the console, in scripts and suites, and over RPC. An application never opens
-// a socket. It sends through its Peer, so that fault injection and simulation apply to it too.
+// Its commands work in the console, in scripts and suites, and over RPC. An application usually
+// sends through its Peer instead of its own sockets, so that faults reach it with every runner.
 package app
 
 import (

@@ -7,7 +7,7 @@
 //
 // # Words
 //
-// A guest is an ordinary Go program that was built for an engine: as WebAssembly, or for Linux. The
+// A guest is a Go program that was built for an engine, or an unmodified Linux program. The
 // host is the worker that runs guests, and answers their system calls. A machine has addresses, a disk
 // and a clock, and a process is one guest that runs on it. A world has all machines of a run.
 //
