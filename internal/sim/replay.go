@@ -41,6 +41,8 @@ type ReplayResult struct {
 	Answers  [][]byte  // an Answered for each run of the line, as JSON, or nil if it has not ended
 	// Changes are the times at which the Scan's command returned a new result.
 	Changes []time.Time
+	// HasCopies is set after a run with Spec.Keep, if the worker has kept copies of it.
+	HasCopies bool
 }
 
 // Replay is a complete run that can be opened at any moment. All times count from the start of the run.
@@ -53,7 +55,7 @@ type Replay struct {
 	Now time.Duration
 
 	// reruns is set if a worker cannot go back, so that the seed runs again for each moment. That is so
-	// with Pool.Once, and with unmodified programs, whose processes cannot be copied.
+	// with Pool.Once, and if unmodified programs could not be copied.
 	reruns bool
 
 	pool   *Pool
@@ -69,7 +71,7 @@ type Replay struct {
 // Replay runs a spec, and keeps the run until the pool is closed. The pool must be new, and must
 // not be used for anything else. book must be new, too.
 func (p *Pool) Replay(ctx context.Context, spec *Spec, book *record.Book) (*Replay, error) {
-	r := &Replay{pool: p, spec: spec, head: *book.Run(), reruns: p.Once || spec.Unmodified != nil}
+	r := &Replay{pool: p, spec: spec, head: *book.Run()}
 	// Give each program its own process. Otherwise it could run inside the worker, where the pool
 	// explains a crash or an endless loop by running the seed again. That would not repeat what the
 	// user has done at a moment.
@@ -80,12 +82,13 @@ func (p *Pool) Replay(ctx context.Context, spec *Spec, book *record.Book) (*Repl
 	}
 	r.Run = book.Run()
 	reply := end.Seen
+	r.reruns = p.Once || spec.Unmodified != nil && !reply.HasCopies
 	if !r.reruns {
 		if r.worker, err = p.take(ctx, spec); err != nil { // the only worker, which has kept the run
 			return nil, err
 		}
 		p.put(r.worker) // so that Close ends it
-		if reply, err = r.request(&ReplayRequest{At: []time.Time{r.Run.Start}}); err != nil {
+		if _, err := r.request(&ReplayRequest{At: []time.Time{r.Run.Start}}); err != nil {
 			return nil, err
 		}
 	}
@@ -123,7 +126,7 @@ func (r *Replay) request(req *ReplayRequest) (*ReplayResult, error) {
 	}
 	var output bytes.Buffer // the encoded record
 	idleLimit, cpuLimit := maxReplayIdleChecks, r.pool.cpuLimit(r.spec)
-	if r.reruns { // the request runs a part of the seed again
+	if r.reruns || r.spec.Unmodified != nil { // the request runs a large part of the seed again
 		scale := words.Scale(len(r.Run.Peers))
 		idleLimit, cpuLimit = maxIdleChecks*scale, cpuLimit*time.Duration(scale)
 	}

@@ -38,6 +38,7 @@ func (h *Host) dump(ctx context.Context, task *sim.Task, out io.Writer) *sim.Tas
 	if l.unmodified != nil {
 		l.unmodified.engine = &traced.Program{Observer: d}
 	}
+	h.checkpoint.drop() // the dump needs all calls from the start
 	l.record = io.Discard
 	d.world = h.begin(ctx, l, task.Spec)
 	l.record = io.Discard // again, because begin has redirected it

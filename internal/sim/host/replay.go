@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"runtime"
 	"time"
 
 	"peerlab.example/peerlab/internal/sim"
@@ -16,33 +15,43 @@ import (
 
 // replay lets a user visit any moment of a finished run. While the run goes on, keep saves copies
 // of all its machines at intervals. To open a moment means to copy the latest saved copy before it,
-// and to run that forward, so nothing that the user does there changes the run. Unmodified programs
-// cannot be copied. With them, copies is empty, and Host.rerun reaches each moment by running the
-// seed again.
+// and to run that forward, so nothing that the user does there changes the run. If the first
+// step cannot be copied, copies is empty, and Host.rerun reaches each moment by running the seed
+// again.
 type replay struct {
 	text    bytes.Buffer  // the record, as the coordinator wrote it
 	every   time.Duration // the virtual time between copies
-	copies  []*runCopy    // in order; the last one is from the end of the steps
+	latest  time.Duration // when keep has last tried to make one
+	copies  []*runCopy    // in order
 	current *runCopy      // the open moment, or nil
 }
 
 // maxReplayMachines limits the machines in the copies of a replay, because each needs about 30 MB.
 const maxReplayMachines = 72
 
+// unmodifiedWeight is how many of those machines one with unmodified programs counts as.
+const unmodifiedWeight = 3
+
 // keep copies a world if the latest copy is old enough, or if the steps are over.
 func (r *replay) keep(l *simulatedLab, w *machine.World) {
 	count := len(r.copies)
-	hasRecentCopy := count > 0 && w.Now() < r.copies[count-1].world.Now()+r.every
+	hasRecentCopy := count > 0 && w.Now() < r.latest+r.every
 	if hasRecentCopy && !l.over {
 		return
 	}
+	r.latest = w.Now()
 	machinesPerCopy := len(l.peers) + 1 // with the coordinator's
+	if l.unmodified != nil {
+		machinesPerCopy *= unmodifiedWeight
+	}
 	if count > 1 && (count+1)*machinesPerCopy > maxReplayMachines {
 		r.thinOut()
 	}
-	c := (&runCopy{lab: l, world: w, recordOffset: r.text.Len()}).copy()
-	c.over = l.over
-	r.copies = append(r.copies, c)
+	if c, err := (&runCopy{lab: l, world: w, recordOffset: r.text.Len()}).copy(); err == nil {
+		r.copies = append(r.copies, c)
+	} else if count == 0 {
+		l.kept = nil
+	}
 }
 
 // thinOut drops every second copy, and doubles the interval between copies.
@@ -65,15 +74,13 @@ func (r *replay) close() {
 		return
 	}
 	for _, m := range append(r.copies, r.current) {
-		if m != nil {
-			m.world.Close()
-		}
+		m.close()
 	}
 }
 
 // handleReplayRequest handles a task with a sim.ReplayRequest.
 func (h *Host) handleReplayRequest(ctx context.Context, task *sim.Task, out io.Writer) *sim.TaskResult {
-	if task.Spec != nil { // the worker has no copies of this run, as with unmodified programs
+	if task.Spec != nil { // the worker has no copies of this run
 		return h.rerun(ctx, task, out)
 	}
 	// All worlds of a replay share their progress counter, so any of them can be watched.
@@ -97,10 +104,8 @@ func (h *Host) rerun(ctx context.Context, task *sim.Task, out io.Writer) *sim.Ta
 	if err != nil {
 		return &sim.TaskResult{Err: err.Error()}
 	}
+	h.lockThread()
 	h.kept.close()
-	// Unmodified programs run under ptrace, so this and all later requests must use the same
-	// thread.
-	runtime.LockOSThread()
 	moment := &runCopy{lab: l}
 	l.record = &moment.text
 	moment.world = h.begin(ctx, l, task.Spec)
@@ -123,37 +128,27 @@ func (h *Host) rerun(ctx context.Context, task *sim.Task, out io.Writer) *sim.Ta
 // and Wait lets it run Line.
 func (r *replay) handleRequest(req *sim.ReplayRequest, out io.Writer) *sim.TaskResult {
 	result := &sim.ReplayResult{}
-	if n := len(r.copies); n > 0 && r.copies[n-1].over {
-		last := r.copies[n-1].world
-		result.End = last.Epoch.Add(last.Now())
-	}
-	// One copy walks through the run, and the line runs in a throwaway copy of it at each time.
 	if len(req.At) > 0 && req.Line != "" {
-		walk := r.copies[0].copy()
-		defer walk.world.Close()
-		for _, t := range req.At {
-			walk.runUntil(t)
-			moment := walk.copy()
-			result.Answers = append(result.Answers, moment.ask(req.Line, req.Wait))
-			moment.world.Close()
-			if err := moment.world.Err(); err != nil {
-				return &sim.TaskResult{Err: err.Error()}
-			}
+		var err error
+		if result.Answers, err = r.watch(req); err != nil {
+			return failed(err)
 		}
 		return &sim.TaskResult{Seen: result}
 	}
 	if len(req.At) > 0 {
-		if r.current != nil {
-			r.current.world.Close()
+		moment, err := r.at(req.At[0])
+		if err != nil {
+			return failed(err)
 		}
-		r.current = r.at(req.At[0])
+		r.current.close()
+		r.current = moment
 	}
 	r.current.runUntil(req.Until)
 	if req.Wait > 0 {
 		result.Answers = [][]byte{r.current.ask(req.Line, req.Wait)}
 	}
 	if err := r.current.world.Err(); err != nil {
-		return &sim.TaskResult{Err: err.Error()}
+		return failed(err)
 	}
 	result.Now = r.current.world.Epoch.Add(r.current.world.Now())
 	_, _ = out.Write(r.text.Bytes()[:r.current.recordOffset])
@@ -161,18 +156,46 @@ func (r *replay) handleRequest(req *sim.ReplayRequest, out io.Writer) *sim.TaskR
 	return &sim.TaskResult{Seen: result}
 }
 
+// watch runs a line at each time of a request. One copy walks through the run, and the line runs in
+// a throwaway copy of it.
+func (r *replay) watch(req *sim.ReplayRequest) (answers [][]byte, _ error) {
+	walk, err := r.at(req.At[0])
+	if err != nil {
+		return nil, err
+	}
+	defer walk.close()
+	for _, t := range req.At {
+		walk.runUntil(t)
+		moment, err := walk.copy()
+		if err != nil {
+			moment, err = r.at(t) // slower, but needs no copy of this state
+		}
+		if err != nil {
+			return nil, err
+		}
+		answers = append(answers, moment.ask(req.Line, req.Wait))
+		moment.close()
+		if err := moment.world.Err(); err != nil {
+			return nil, err
+		}
+	}
+	return answers, nil
+}
+
 // at returns a new moment at a time of the run. It runs there from the latest copy before that
 // time.
-func (r *replay) at(t time.Time) *runCopy {
+func (r *replay) at(t time.Time) (*runCopy, error) {
 	from := r.copies[0]
 	for _, c := range r.copies {
 		if !c.world.Epoch.Add(c.world.Now()).After(t) {
 			from = c
 		}
 	}
-	m := from.copy()
-	m.runUntil(t)
-	return m
+	m, err := from.copy()
+	if err == nil {
+		m.runUntil(t)
+	}
+	return m, err
 }
 
 // runCopy is a moment of a run: a copy of its world (all machines) and of the host's state. It can
@@ -180,24 +203,35 @@ func (r *replay) at(t time.Time) *runCopy {
 type runCopy struct {
 	lab          *simulatedLab
 	world        *machine.World
-	over         bool         // whether it is from the end of the steps
 	recordOffset int          // the length of replay.text when the copy was made
 	text         bytes.Buffer // the record since then
 }
 
 // copy returns an independent copy of a moment.
-func (m *runCopy) copy() *runCopy {
+func (m *runCopy) copy() (*runCopy, error) {
 	n, l := &runCopy{recordOffset: m.recordOffset}, *m.lab
 	// The copy writes to buffers of its own, and saves no further copies for the replay.
 	l.stderr, l.early, l.kept, l.record = sim.Stderr{}, bytes.Buffer{}, nil, &n.text
-	l.trace, l.processTable = m.lab.trace.clone(), m.lab.processTable.clone()
-	n.lab, n.world = &l, l.fork(m.world)
+	l.trace, l.processTable, l.unmodified = m.lab.trace.clone(), m.lab.processTable.clone(), m.lab.unmodified.clone()
+	w, err := l.fork(m.world)
+	if err != nil {
+		return nil, err
+	}
+	n.lab, n.world = &l, w
 	n.text.Write(m.text.Bytes())
-	return n
+	return n, nil
+}
+
+// close frees the machines of a moment, which may be nil.
+func (m *runCopy) close() {
+	if m != nil {
+		m.world.Close()
+	}
 }
 
 // runUntil lets the machines run until a time. At the end of the steps, the coordinator waits forever.
 func (m *runCopy) runUntil(t time.Time) {
+	m.lab.unmodified.readFor(m.world)
 	until := t.Sub(m.world.Epoch)
 	for m.world.Now() < until { // Run also returns early at each pause
 		if !m.world.Run(until) {
@@ -215,6 +249,7 @@ func (m *runCopy) ask(line string, limit time.Duration) []byte {
 		text, _ := json.Marshal(sim.Answered{Err: "the run has ended"}) // cannot fail
 		return text
 	}
+	m.lab.unmodified.readFor(m.world)
 	if line != "" {
 		m.lab.answer = ""
 		coordinator.Machine.Disk.WriteFile(sim.QuestionFile, []byte(line))

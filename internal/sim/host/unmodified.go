@@ -1,15 +1,18 @@
 package host
 
 import (
+	"fmt"
 	"io"
 	"maps"
 	"os"
+	"runtime"
 	"slices"
 	"sync"
 
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/machine"
 	"peerlab.example/peerlab/internal/sim/native/traced"
+	"peerlab.example/peerlab/internal/system/ulimit"
 )
 
 // unmodified has what a run needs for real executables, such as python3, that are not rebuilt for
@@ -34,6 +37,39 @@ func newUnmodified(u *sim.Unmodified) *unmodified {
 	return &unmodified{
 		Unmodified: u, engine: &traced.Program{Log: callLog()}, files: machine.NewRealFiles(sim.MountsFor[machine.Mount](u)),
 		listed: map[string]map[string]string{}, programErrors: map[string]string{}, clientErrors: map[string]string{},
+	}
+}
+
+// clone returns a copy for a copy of the world, with the same engine and files. u may be nil.
+func (u *unmodified) clone() *unmodified {
+	if u == nil {
+		return nil
+	}
+	c := *u
+	c.listed, c.programErrors, c.clientErrors = maps.Clone(u.listed), maps.Clone(u.programErrors), maps.Clone(u.clientErrors)
+	for peer, dirs := range u.listed {
+		c.listed[peer] = maps.Clone(dirs)
+	}
+	return &c
+}
+
+// readFor names the world that runs next, and so is aborted if a real file cannot be read. u may be nil.
+func (u *unmodified) readFor(w *machine.World) {
+	if u != nil {
+		u.files.Exhausted = func(err error) {
+			w.Abort(fmt.Errorf("the simulation cannot read a real file: %w", ulimit.Explain(err)))
+		}
+	}
+}
+
+// lockThread ties the host to its thread for good, because all ptrace requests must come from one
+// thread, and copies outlive their run. It locks only once: Go ends a program that changes the
+// number of locks between two switches of a coroutine.
+func (h *Host) lockThread() {
+	if !h.isLocked {
+		h.kept.close()
+		h.kept, h.isLocked = nil, true
+		runtime.LockOSThread()
 	}
 }
 

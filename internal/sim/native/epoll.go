@@ -85,17 +85,29 @@ func (ep *epoll) edges() (sum machine.Edges) {
 	return sum
 }
 
-// clone returns an epoll that watches the copies of the files. It omits files without a copy.
+// clone returns an epoll that watches the copies of the files. It omits open files without a copy.
 func (ep *epoll) clone(copies map[*openFile]*openFile) Object {
 	c := &epoll{}
 	for _, e := range ep.entries {
-		if file := copies[e.file]; file != nil {
-			entry := *e
-			entry.file = file
+		entry := *e
+		if !e.file.description.Closed() { // a closed one never changes
+			entry.file = copies[e.file]
+		}
+		if entry.file != nil {
 			c.entries = append(c.entries, &entry)
 		}
 	}
 	return c
+}
+
+// HasWatchedFiles reports whether the copies of the epolls of a process have all their entries.
+func (c FileCopies) HasWatchedFiles(original *Process) bool {
+	for _, f := range original.open {
+		if ep, ok := f.object.(*epoll); ok && len(c[f].object.(*epoll).entries) != len(ep.entries) {
+			return false
+		}
+	}
+	return true
 }
 
 // containsEpoll reports whether f is ep itself, or an epoll that has it as an entry at any depth.

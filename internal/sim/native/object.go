@@ -61,6 +61,12 @@ func ObjectAt[T Object](p *Process, fd uint64) T {
 	return o
 }
 
+// ReplaceObject replaces the object of a descriptor, which must have the same type.
+func ReplaceObject[T Object](p *Process, fd uint64, o T) {
+	ObjectAt[T](p, fd)
+	p.openFileOf(fd).object = o
+}
+
 // readFile reads from the descriptor fd, whose file is f: from its Object if it has one, or else
 // from the simulated kernel.
 func (p *Process) readFile(fd uint64, f *machine.File, b []byte, offset *int64) (int, machine.Errno) {

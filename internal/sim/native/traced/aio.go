@@ -74,7 +74,10 @@ func (t *thread) findIOContext(id uint64) *ioContext {
 func (t *thread) ioDestroy(a args) int64 {
 	id := a[0]
 	if c := t.findIOContext(id); c.running > 0 {
-		t.await(native.NoTimeout, alwaysRestarted, func() bool { return c.running == 0 })
+		t.await(native.NoTimeout, alwaysRestarted, func(t *thread) bool {
+			c := t.aio.contexts[id]
+			return c == nil || c.running == 0
+		})
 	}
 	delete(t.aio.contexts, id)
 	return t.RealSyscall(unix.SYS_MUNMAP, args{id, machine.PageSize})
@@ -144,7 +147,10 @@ func (t *thread) ioGetEvents(a args) int64 {
 	native.Require(0 <= least && least <= most, unix.EINVAL)
 	interruptedMidway := t.call.Interrupted && len(c.events) > 0
 	if len(c.events) < least && !interruptedMidway {
-		t.await(timeout, unix.EINTR, func() bool { return len(c.events) >= least || t.aio.contexts[id] != c })
+		t.await(timeout, unix.EINTR, func(t *thread) bool {
+			c := t.aio.contexts[id]
+			return c == nil || len(c.events) >= least
+		})
 	}
 	count := min(most, len(c.events))
 	t.Poke(eventsAt, native.BytesOfAll(c.events[:count]))

@@ -56,7 +56,7 @@ func newLab(t testing.TB, seed uint64, program string, mounts ...machine.Mount) 
 	runtime.LockOSThread()
 	t.Cleanup(runtime.UnlockOSThread)
 	l := &lab{World: machine.NewWorld(t.Context(), seed)}
-	t.Cleanup(l.Close)
+	t.Cleanup(func() { l.Close() }) // a test may replace the world
 	l.engine.Log = &l.log
 	l.Wrote = func(_ *machine.World, _ *machine.Process, b []byte, _ bool) { l.out.Write(b) }
 	l.Lacked = func(_ *machine.World, _ *machine.Process, f machine.Feature) { fmt.Fprintln(&l.out, "lacks", f.Call) }
