@@ -16,6 +16,7 @@ import (
 
 	"peerlab.example/peerlab/integration/program"
 	"peerlab.example/peerlab/internal/testkit/need"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // checkout is a copy of testdata, and the surroundings in which peerlab runs there.
@@ -108,13 +109,21 @@ func firstDifference(got, want []string) error {
 	return nil
 }
 
-func TestEachMomentIsRunAgain(t *testing.T) {
+func TestJumpsAndWatchUseCopies(t *testing.T) {
+	log := filepath.Join(t.TempDir(), "calls")
 	cmd := exec.CommandContext(t.Context(), program.Peerlab(t, program.Simulates), "lab", "--fast", "--at", "2.5s", "testdata/ticks.lab")
-	cmd.Stdin = strings.NewReader("alice ticks\nalice wipe\nat 4.5s\nalice ticks\nat 1.5s\nalice ticks\n")
+	cmd.Env = append(cmd.Environ(), "SIMULATION_CALLS="+log)
+	cmd.Stdin = strings.NewReader("alice ticks\nalice wipe\nat 4.5s\nalice ticks\nat 1.5s\nalice ticks\nwatch alice ticks\n")
 	out, err := cmd.CombinedOutput()
 	got := strings.Join(regexp.MustCompile(`tick\d.*`).FindAllString(string(out), -1), " ")
-	if want := "tick01,tick02, tick01,tick02,tick03,tick04, tick01,"; err != nil || got != want {
-		t.Errorf("got %q and the error %v, want %q\n%s", got, err, want, out)
+	const jumps, watched = "tick01,tick02, tick01,tick02,tick03,tick04, tick01, ", "tick04,tick05,"
+	if err != nil || !strings.HasPrefix(got, jumps) || !strings.Contains(got, watched) {
+		t.Errorf("got %q and the error %v, want %q and later %q\n%s", got, err, jumps, watched, out)
+	}
+	calls := testfile.Read(t, log)
+	first, _, _ := strings.Cut(calls, "\n")
+	if starts := strings.Count(calls, first); starts != 1 {
+		t.Errorf("the seed has started %d times", starts)
 	}
 }
 
