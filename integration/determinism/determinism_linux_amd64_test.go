@@ -158,3 +158,17 @@ func TestEarlierSeedsLeaveNothing(t *testing.T) {
 		t.Error("seed 3 makes other calls after the seeds 1 and 2")
 	}
 }
+
+// TestMomentsThatCannotBeCopied has such a state at the first step, and then only later.
+func TestMomentsThatCannotBeCopied(t *testing.T) {
+	need.Programs(t, "/usr/bin/python3")
+	peerlab := program.Peerlab(t, program.Simulates)
+	for _, delay := range []string{"delay=0", "delay=2"} {
+		cmd := exec.CommandContext(t.Context(), peerlab, "lab", "--fast", "--at", "3.5s", "--set", delay, "testdata/passing.lab")
+		cmd.Stdin = strings.NewReader("alice tick\nat 1.5s\nalice tick\nat 2.5s\nalice tick\nwatch alice year\n")
+		out, err := cmd.CombinedOutput()
+		if want := `(?s)tick03.*tick01.*tick02.*year2030`; err != nil || !regexp.MustCompile(want).Match(out) {
+			t.Errorf("%s: got the error %v, want %s\n%s", delay, err, want, out)
+		}
+	}
+}

@@ -55,7 +55,7 @@ type Replay struct {
 	Now time.Duration
 
 	// reruns is set if a worker cannot go back, so that the seed runs again for each moment. That is so
-	// with Pool.Once, and if unmodified programs could not be copied.
+	// with Pool.Once, and if the start of the run could not be copied.
 	reruns bool
 
 	pool   *Pool
@@ -82,7 +82,7 @@ func (p *Pool) Replay(ctx context.Context, spec *Spec, book *record.Book) (*Repl
 	}
 	r.Run = book.Run()
 	reply := end.Seen
-	r.reruns = p.Once || spec.Unmodified != nil && !reply.HasCopies
+	r.reruns = !reply.HasCopies
 	if !r.reruns {
 		if r.worker, err = p.take(ctx, spec); err != nil { // the only worker, which has kept the run
 			return nil, err

@@ -29,9 +29,10 @@ func (l *lab) switchToCopy() error {
 }
 
 // runWithCopies returns the calls, the memory and the output of a program.
-func runWithCopies(t *testing.T, program string, copying bool) (lines []string, copies int) {
+func runWithCopies(t *testing.T, program, arg string, copying bool) (lines []string, copies int) {
 	l := newLab(t, 1, program)
-	id := l.start("/program").ID
+	l.SanitizerReported = func(_ *machine.World, _ *machine.Process, report string) { l.out.WriteString(report) }
+	id := l.start(strings.Fields("/program " + arg)...).ID
 	for logged := 0; l.Process(id) != nil && l.Now() < time.Hour; {
 		if logged < l.log.Len() {
 			if copying && l.switchToCopy() == nil {
@@ -50,18 +51,28 @@ func TestCopyHasTheSameRun(t *testing.T) {
 	for _, source := range must(filepath.Glob("testdata/calls/*.c")) {
 		t.Run(strings.TrimSuffix(filepath.Base(source), ".c"), func(t *testing.T) {
 			t.Parallel()
-			program := compile(t, source)
-			want, _ := runWithCopies(t, program, false)
-			got, copies := runWithCopies(t, program, true)
-			if t.Log(copies, "copies"); copies == 0 {
-				t.Error("the world was never copied")
-			}
-			for i := range min(len(want), len(got)) {
-				if got[i] != want[i] {
-					t.Fatalf("after %s\ngot  %s\nwant %s", want[max(0, i-1)], got[i], want[i])
-				}
-			}
+			wantSameRun(t, compile(t, source), "")
 		})
+	}
+}
+
+func TestCopyOfABuggyProgram(t *testing.T) {
+	t.Parallel()
+	for bug, flag := range map[string]string{"freed": "-fsanitize=address", "race": "-fsanitize=thread", "spin": "-O0", "recovers": "-O0"} {
+		t.Run(bug, func(t *testing.T) { wantSameRun(t, compile(t, "testdata/bugs.c", flag), bug) })
+	}
+}
+
+func wantSameRun(t *testing.T, program, arg string) {
+	want, _ := runWithCopies(t, program, arg, false)
+	got, copies := runWithCopies(t, program, arg, true)
+	if copies == 0 {
+		t.Error("the world was never copied")
+	}
+	for i := range min(len(want), len(got)) {
+		if got[i] != want[i] {
+			t.Fatalf("after %s\ngot  %s\nwant %s", want[max(0, i-1)], got[i], want[i])
+		}
 	}
 }
 
