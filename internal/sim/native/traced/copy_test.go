@@ -113,6 +113,20 @@ func TestCopyKeepsItsAllowance(t *testing.T) {
 	}
 }
 
+func TestInheritedPagesCountForEachProcess(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, 1, compile(t, "testdata/copies.c"))
+	p := l.start("/program", "inherit")
+	l.want(t, time.Second, "")
+	alone := must(p.Weigh())
+	checkpoint := l.Fork()
+	defer checkpoint.Close()
+	must(0, checkpoint.Err())
+	if got := must(p.Weigh()); got != alone || got>>20 != 2*16 {
+		t.Errorf("got %d bytes, and %d with a checkpoint, want 16 MiB for each of two processes", alone, got)
+	}
+}
+
 func TestRareStatesAreNotCopied(t *testing.T) {
 	t.Parallel()
 	program := compile(t, "testdata/copies.c")

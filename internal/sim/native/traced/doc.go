@@ -12,6 +12,7 @@
 // No program is executed by the real kernel. Each world has one empty process, the template, and execve forks
 // it and maps the program into it. So all addresses are the same in each run, even where a container forbids
 // turning address randomization off. See layout.go, and preload.go for programs that start often.
+// The copies of a world share its template; see copy.go.
 //
 // # One thread runs at a time
 //
@@ -25,8 +26,8 @@
 // # The thread of the host
 //
 // Linux lets only one thread control a tracee. So the goroutine that runs or closes a world must call
-// runtime.LockOSThread before the world first runs, and stay locked until it is closed. If that thread
-// ends, Linux kills all guests.
+// runtime.LockOSThread before the world first runs, and stay locked until it and its copies are closed.
+// If that thread ends, Linux kills all guests.
 //
 // # Adding a call
 //
