@@ -34,6 +34,9 @@ func canSetFS() bool {
 // so must be saved or cleared. mincore would miss the swapped ones.
 var pageMapFile *os.File
 
+// hasMincore is whether the system call mincore works, which a sandbox may forbid. openPageMap sets it.
+var hasMincore bool
+
 // openPageMap opens pageMapFile, and reports whether it works. A sandbox may only imitate the file.
 func openPageMap() bool {
 	var err error
@@ -43,7 +46,9 @@ func openPageMap() bool {
 	// The page with that variable has just been written, so the file must show it.
 	at := uint64(uintptr(unsafe.Pointer(&pageMapFile))) &^ (pageSize - 1)
 	found := false
-	err = new(slot).eachPage(addrRanges{{at: at, end: at + pageSize}}, func(uint64) { found = true })
+	written := addrRanges{{at: at, end: at + pageSize}}
+	_ = eachResidentPage(written, func(uint64) { hasMincore = true })
+	err = new(slot).eachPageInMap(written, func(uint64) { found = true })
 	return err == nil && found
 }
 
