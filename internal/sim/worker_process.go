@@ -31,6 +31,8 @@ type workerProcess struct {
 	cpuTime func() time.Duration
 	// slow is called with the explanation of an apparent hang. It may be nil.
 	slow func(why string)
+	// awaited is the StartSeed of its latest run if that had Spec.StartRecurs, or else 0.
+	awaited uint64
 
 	// now is the latest simulated time that the worker has reported.
 	now      atomic.Int64

@@ -35,7 +35,7 @@ type Config struct {
 	// Shard selects one shard of these seeds. Run then leaves the shrinking, and the checks over
 	// all runs, to Merge.
 	Shard Shard
-	// For is the time after which no further seed begins, or 0. Seeds that have begun always run to
+	// For is the time after which no higher seed begins, or 0. Seeds that have begun always run to
 	// their end, because stopping a slow run could hide a hang.
 	For time.Duration
 	// AtLeast is the seed up to which the search goes on, even if that time is over.
@@ -88,7 +88,8 @@ type explorer struct {
 	jobs  chan struct{} // has an element for each run that is under way
 
 	mu        sync.Mutex
-	begun     uint64          // guarded by mu; the number of seeds that have begun
+	begun     uint64          // guarded by mu; the number of seeds that have begun, or are reserved
+	reserved  []uint64        // guarded by mu; see nextSeed
 	found     Findings        // guarded by mu
 	durations []*pooledValues // guarded by mu; from the runs that passed
 	// realFiles is guarded by mu. It has the first checksum of each file in record.Run.RealFiles.
@@ -156,12 +157,13 @@ func (e *explorer) search(ctx context.Context) error {
 	runs, searching := errgroup.WithContext(ctx)
 	for range max(1, e.cfg.Jobs) {
 		runs.Go(func() (err error) {
+			var previous uint64
 			for err == nil && searching.Err() == nil {
-				seed, ok := e.nextSeed()
+				seed, ok := e.nextSeed(previous)
 				if !ok {
 					break
 				}
-				err = e.runSeed(searching, seed)
+				previous, err = seed, e.runSeed(searching, seed)
 			}
 			return err
 		})
@@ -179,34 +181,6 @@ func (e *explorer) search(ctx context.Context) error {
 	}
 	return err
 }
-
-// nextSeed returns the next seed to run. ok is false after the last seed, or when the time is over.
-func (e *explorer) nextSeed() (seed uint64, ok bool) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	for e.cfg.Journal.has(e.seed(e.begun)) {
-		e.begun++
-	}
-	ranMinimum := e.begun > 0 && e.lastSeedBegun() >= e.cfg.AtLeast
-	late := e.cfg.For > 0 && ranMinimum && time.Since(e.began) >= e.cfg.For
-	if late || e.hasEnough() || e.begun == e.seeds() {
-		return 0, false
-	}
-	e.begun++
-	return e.seed(e.begun - 1), true
-}
-
-// hasEnough reports whether a search for one failure has found it. The lock is held.
-func (e *explorer) hasEnough() bool { return e.found.Failed > 0 && e.cfg.UntilFailure }
-
-// seed returns the nth seed of the search, counted from 0.
-func (e *explorer) seed(n uint64) uint64 { return e.cfg.Shard.seed(e.cfg.First, n) }
-
-// lastSeedBegun returns the last seed that has begun, or else the first.
-func (e *explorer) lastSeedBegun() uint64 { return e.seed(max(e.begun, 1) - 1) }
-
-// seeds returns the number of seeds in the search.
-func (e *explorer) seeds() uint64 { return e.cfg.Shard.Count(e.cfg.First, e.cfg.Last) }
 
 // sort puts the findings in order, and computes the percentiles of the durations.
 func (e *explorer) sort() {
@@ -254,7 +228,9 @@ func (e *explorer) runSeed(ctx context.Context, seed uint64) error {
 	if e.cfg.For > 0 { // shards with a time budget may each draw a random first seed, so count only this one's runs
 		nth /= max(e.cfg.Shard.Of, 1)
 	}
-	run, failure, err := e.run(ctx, seed, v, sim.Abruptly(nth))
+	spec := e.specOf(seed, v, sim.Abruptly(nth))
+	spec.StartRecurs = e.startRecurs(seed)
+	run, failure, err := e.runSpec(ctx, spec, v)
 	if ctx.Err() != nil && (failure == nil || run != nil && run.Interrupted) { // it was cut short
 		return nil
 	}
@@ -341,10 +317,14 @@ func (e *explorer) addRealFiles(sums map[string]string) {
 // run simulates a variant of the suite. If a step or check did not pass, failure is a new group for
 // it. An error means that the run could not start.
 func (e *explorer) run(ctx context.Context, seed uint64, v suiteVariant, abrupt bool) (run *record.Run, failure *Group, err error) {
+	return e.runSpec(ctx, e.specOf(seed, v, abrupt), v)
+}
+
+func (e *explorer) specOf(seed uint64, v suiteVariant, abrupt bool) sim.Spec {
 	spec := e.cfg.Spec
 	spec.Abrupt, spec.ProcessKills = abrupt, v.processKills
 	spec.Seed, spec.Sources = seed, slices.Concat([][]byte{v.src}, spec.Sources[1:]) // included files stay the same
-	return e.runSpec(ctx, spec, v)
+	return spec
 }
 
 // runSpec is like run, with the complete spec of the variant.
@@ -366,6 +346,7 @@ func (e *explorer) runSpec(ctx context.Context, spec sim.Spec, v suiteVariant) (
 	}
 	failure = firstFailure(run, e.cfg.Suite.File)
 	if failure != nil && (err == nil || failure.Result != record.Inconclusive) { // a search can pass with Inconclusive runs
+		spec.StartRecurs = false // a failure is repeated alone
 		failure.spec, failure.variant = &spec, v
 		return run, failure, nil
 	}

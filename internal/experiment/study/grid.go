@@ -39,10 +39,12 @@ type Point struct {
 // Size returns the number of runs. They have the numbers from 1 to Size.
 func (g *Grid) Size() uint64 { return uint64(len(g.Points) * g.Runs) } //nolint:gosec // not negative
 
-// Locate returns the index of a run's point, and its seed.
+// Locate returns the index of a run's point, and its seed. The runs of a point must be independent,
+// so it skips the seeds that would share a start.
 func (g *Grid) Locate(number uint64) (point int, seed uint64) {
-	runs := uint64(g.Runs)                                    //nolint:gosec // not negative
-	return int((number - 1) / runs), g.Seed + (number-1)%runs //nolint:gosec // there are few points
+	runs := uint64(g.Runs)           //nolint:gosec // not negative
+	point = int((number - 1) / runs) //nolint:gosec // there are few points
+	return point, g.Seed + (number-1)%runs*g.Points[point].Spec.SeedsPerStart()
 }
 
 // Name returns the name of a run, such as "n = 30, up = 2m, seed 1".
@@ -57,7 +59,7 @@ func (g *Grid) Runner(runners []explore.Runner) explore.Runner {
 	return func(ctx context.Context, numbered *sim.Spec) (*record.Run, error) {
 		point, seed := g.Locate(numbered.Seed)
 		spec := g.Points[point].Spec
-		spec.Seed, spec.Abrupt = seed, sim.Abruptly(seed-g.Seed)
+		spec.Seed, spec.Abrupt = seed, sim.Abruptly((seed-g.Seed)/spec.SeedsPerStart())
 		run, err := runners[point](ctx, &spec)
 		if err != nil {
 			err = fmt.Errorf("%s: %w", g.Name(numbered.Seed), err)

@@ -19,7 +19,7 @@ const (
 )
 
 // Pace returns the random number that determines the order of a process's goroutines, and the
-// timing of its calls. It stays the same while the process lives. It is 0 only for the coordinator,
+// timing of its calls. Only World.SetSeed changes it. It is 0 only for the coordinator,
 // whose order and timing must not depend on the seed.
 func (p *Process) Pace() uint64 {
 	if p.Controls {

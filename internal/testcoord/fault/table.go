@@ -114,6 +114,9 @@ func New(crew Crew, config Config) *Table {
 	return t
 }
 
+// SetSeed replaces Config.Seed. Call it before the first fault.
+func (t *Table) SetSeed(seed uint64) { t.config.Seed = seed }
+
 // Close leaves all active faults as they are. Play must have returned.
 func (t *Table) Close() {
 	t.close()

@@ -82,6 +82,14 @@ func New(c Config) *Wire {
 	return w
 }
 
+// SetSeed restarts all random choices with another seed.
+func (w *Wire) SetSeed(seed uint64) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.carrier.SetSeed(seed)
+	*w.random = *rand.New(rand.NewPCG(seed, 0)) // in place, because the services share it
+}
+
 // Close stops the wire. Messages that are under way are lost.
 func (w *Wire) Close() {
 	w.mu.Lock()

@@ -1,0 +1,72 @@
+package explore
+
+import (
+	"slices"
+	"time"
+)
+
+// nextSeed returns the next seed for a job, whose previous seed is 0 at first. ok is false after
+// the last seed, or when the time is over.
+//
+// Seeds with the same start are cheapest in one job. So other jobs skip and reserve them, and take
+// them only when nothing else is left. Reserved seeds run even if the time is over, because the
+// findings claim a range of seeds without gaps.
+func (e *explorer) nextSeed(previous uint64) (seed uint64, ok bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for e.cfg.Journal.has(e.seed(e.begun)) {
+		e.begun++
+	}
+	if e.hasEnough() {
+		return 0, false
+	}
+	isOwn := func(seed uint64) bool { return e.sameStart(seed, previous) }
+	own := slices.IndexFunc(e.reserved, isOwn)
+	for own < 0 && e.begun < e.seeds() && !e.isLate() {
+		seed = e.seed(e.begun)
+		groupHasBegun := e.begun > 0 && e.sameStart(seed, e.lastSeedBegun())
+		e.begun++
+		switch {
+		case e.cfg.Journal.has(seed):
+		case groupHasBegun && !isOwn(seed):
+			e.reserved = append(e.reserved, seed)
+		default:
+			return seed, true
+		}
+	}
+	if len(e.reserved) == 0 {
+		return 0, false
+	}
+	i := max(own, 0)
+	seed = e.reserved[i]
+	e.reserved = slices.Delete(e.reserved, i, i+1)
+	return seed, true
+}
+
+// isLate reports whether the time for further seeds is over. The lock is held.
+func (e *explorer) isLate() bool {
+	ranMinimum := e.begun > 0 && e.lastSeedBegun() >= e.cfg.AtLeast
+	return e.cfg.For > 0 && ranMinimum && time.Since(e.began) >= e.cfg.For
+}
+
+func (e *explorer) sameStart(a, b uint64) bool {
+	return e.cfg.Spec.StartSeed(a) == e.cfg.Spec.StartSeed(b)
+}
+
+// startRecurs reports whether the search has a later seed with the same start.
+func (e *explorer) startRecurs(seed uint64) bool {
+	next := e.cfg.Shard.seed(seed, 1)
+	return next <= e.cfg.Last && e.sameStart(seed, next)
+}
+
+// hasEnough reports whether a search for one failure has found it. The lock is held.
+func (e *explorer) hasEnough() bool { return e.found.Failed > 0 && e.cfg.UntilFailure }
+
+// seed returns the nth seed of the search, counted from 0.
+func (e *explorer) seed(n uint64) uint64 { return e.cfg.Shard.seed(e.cfg.First, n) }
+
+// lastSeedBegun returns the last seed that has begun, or else the first.
+func (e *explorer) lastSeedBegun() uint64 { return e.seed(max(e.begun, 1) - 1) }
+
+// seeds returns the number of seeds in the search.
+func (e *explorer) seeds() uint64 { return e.cfg.Shard.Count(e.cfg.First, e.cfg.Last) }
