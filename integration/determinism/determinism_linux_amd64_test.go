@@ -130,6 +130,7 @@ func TestEndlessLoopNamesItsProgram(t *testing.T) {
 }
 
 // TestEarlierSeedsLeaveNothing compares a seed that a worker runs after others with the same seed alone.
+// It is the first of its group, so both make the calls of its start.
 func TestEarlierSeedsLeaveNothing(t *testing.T) {
 	calls := func(seeds string) string {
 		log := filepath.Join(t.TempDir(), "calls")
@@ -145,7 +146,7 @@ func TestEarlierSeedsLeaveNothing(t *testing.T) {
 		}
 		return string(text)
 	}
-	if all, alone := calls("1..3"), calls("3..3"); !strings.HasSuffix(all, alone) {
-		t.Error("seed 3 makes other calls after the seeds 1 and 2")
+	if all, alone := calls("3..5"), calls("5..5"); !strings.HasSuffix(all, alone) {
+		t.Error("seed 5 makes other calls after the seeds 3 and 4")
 	}
 }

@@ -74,13 +74,3 @@ func TestControllerTakesNoTime(t *testing.T) {
 		t.Errorf("at %s, the output is %q; want a line at %s", l.Now(), l.out.String(), due)
 	}
 }
-
-// SetSeed gives a world another seed, so that copies of one world go on in different ways. All
-// random numbers that its programs get from now on depend on the new seed.
-func (w *World) SetSeed(seed uint64) {
-	w.seed = seed
-	w.transit.SetSeed(seed)
-	for _, p := range w.processes {
-		p.seedRandom(-1) // no period begins then, so Renew does its work
-	}
-}
