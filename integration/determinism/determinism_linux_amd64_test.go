@@ -16,6 +16,7 @@ import (
 
 	"peerlab.example/peerlab/integration/program"
 	"peerlab.example/peerlab/internal/testkit/need"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // checkout is a copy of testdata, and the surroundings in which peerlab runs there.
@@ -108,13 +109,21 @@ func firstDifference(got, want []string) error {
 	return nil
 }
 
-func TestEachMomentIsRunAgain(t *testing.T) {
+func TestJumpsAndWatchUseCopies(t *testing.T) {
+	log := filepath.Join(t.TempDir(), "calls")
 	cmd := exec.CommandContext(t.Context(), program.Peerlab(t, program.Simulates), "lab", "--fast", "--at", "2.5s", "testdata/ticks.lab")
-	cmd.Stdin = strings.NewReader("alice ticks\nalice wipe\nat 4.5s\nalice ticks\nat 1.5s\nalice ticks\n")
+	cmd.Env = append(cmd.Environ(), "SIMULATION_CALLS="+log)
+	cmd.Stdin = strings.NewReader("alice ticks\nalice wipe\nat 4.5s\nalice ticks\nat 1.5s\nalice ticks\nwatch alice ticks\n")
 	out, err := cmd.CombinedOutput()
 	got := strings.Join(regexp.MustCompile(`tick\d.*`).FindAllString(string(out), -1), " ")
-	if want := "tick01,tick02, tick01,tick02,tick03,tick04, tick01,"; err != nil || got != want {
-		t.Errorf("got %q and the error %v, want %q\n%s", got, err, want, out)
+	const jumps, watched = "tick01,tick02, tick01,tick02,tick03,tick04, tick01, ", "tick04,tick05,"
+	if err != nil || !strings.HasPrefix(got, jumps) || !strings.Contains(got, watched) {
+		t.Errorf("got %q and the error %v, want %q and later %q\n%s", got, err, jumps, watched, out)
+	}
+	calls := testfile.Read(t, log)
+	first, _, _ := strings.Cut(calls, "\n")
+	if starts := strings.Count(calls, first); starts != 1 {
+		t.Errorf("the seed has started %d times", starts)
 	}
 }
 
@@ -148,5 +157,19 @@ func TestEarlierSeedsLeaveNothing(t *testing.T) {
 	}
 	if all, alone := calls("3..5"), calls("5..5"); !strings.HasSuffix(all, alone) {
 		t.Error("seed 5 makes other calls after the seeds 3 and 4")
+	}
+}
+
+// TestMomentsThatCannotBeCopied has such a state at the first step, and then only later.
+func TestMomentsThatCannotBeCopied(t *testing.T) {
+	need.Programs(t, "/usr/bin/python3")
+	peerlab := program.Peerlab(t, program.Simulates)
+	for _, delay := range []string{"delay=0", "delay=2"} {
+		cmd := exec.CommandContext(t.Context(), peerlab, "lab", "--fast", "--at", "3.5s", "--set", delay, "testdata/passing.lab")
+		cmd.Stdin = strings.NewReader("alice tick\nat 1.5s\nalice tick\nat 2.5s\nalice tick\nwatch alice year\n")
+		out, err := cmd.CombinedOutput()
+		if want := `(?s)tick03.*tick01.*tick02.*year2030`; err != nil || !regexp.MustCompile(want).Match(out) {
+			t.Errorf("%s: got the error %v, want %s\n%s", delay, err, want, out)
+		}
 	}
 }
