@@ -40,14 +40,14 @@ func TestCopiesOfClusters(t *testing.T) {
 }
 
 // testCopies runs each suite three times in one worker. The first run has no copy, the second makes
-// one, and the third begins from it.
+// one, and the third begins from it. Seed 2 also replaces the seed of its start.
 func testCopies(t *testing.T, suites []copiedSuite) {
 	peerlab := program.Peerlab(t, program.Simulates)
 	for _, s := range suites {
 		t.Run(s.name, func(t *testing.T) {
 			need.Programs(t, strings.Fields(s.programs)...)
 			dir := t.TempDir()
-			args := append(strings.Fields("run --fast --seed 1 "+s.flags), "--report", dir, "--logs", dir, s.file, s.file, s.file)
+			args := append(strings.Fields("run --fast --seed 2 "+s.flags), "--report", dir, "--logs", dir, s.file, s.file, s.file)
 			cmd := exec.CommandContext(t.Context(), peerlab, args...)
 			cmd.Env = append(cmd.Environ(), "SIMULATION_CALLS="+filepath.Join(dir, "calls"))
 			if out, err := cmd.CombinedOutput(); err != nil {
