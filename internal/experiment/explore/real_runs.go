@@ -27,7 +27,9 @@ const gracefulEnd = false
 // run that reproduces the failure being shrunk if there is one, and otherwise any run.
 func (s *shrinker) attempt(ctx context.Context, v suiteVariant) (run *record.Run, failure *Group) {
 	if !s.cfg.Real {
-		run, failure, _ = s.run(ctx, s.Seed, v, gracefulEnd) // a run that cannot start reproduces nothing
+		spec := s.specOf(s.Seed, v, gracefulEnd)
+		spec.StartRecurs = spec.SharesStarts
+		run, failure, _ = s.runSpec(ctx, spec, v) // a run that cannot start reproduces nothing
 		return run, failure
 	}
 	trying, stop := context.WithCancel(ctx)

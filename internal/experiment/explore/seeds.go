@@ -59,6 +59,14 @@ func (e *explorer) startRecurs(seed uint64) bool {
 	return next <= e.cfg.Last && e.sameStart(seed, next)
 }
 
+// otherSeed returns the nth seed, counted from 0, that shrinking tries in place of origin. These
+// seeds fill whole groups, so that they need few starts.
+func (e *explorer) otherSeed(origin, n uint64) uint64 {
+	const apart = 1_000_000 // so that these are not the seeds of other failures
+	size := e.cfg.Spec.SeedsPerStart()
+	return e.cfg.Spec.StartSeed(origin*size+(1+n/size)*apart) + n%size
+}
+
 // hasEnough reports whether a search for one failure has found it. The lock is held.
 func (e *explorer) hasEnough() bool { return e.found.Failed > 0 && e.cfg.UntilFailure }
 

@@ -51,3 +51,19 @@ func TestOrderOfSeedsThatShareStarts(t *testing.T) {
 		})
 	}
 }
+
+// TestOtherSeedsNeedFewStarts also checks that two failures get different seeds, which name their files.
+func TestOtherSeedsNeedFewStarts(t *testing.T) {
+	t.Parallel()
+	e := &explorer{cfg: Config{Spec: sim.Spec{SharesStarts: true}}}
+	seeds, starts := map[uint64]bool{}, map[uint64]bool{}
+	for _, origin := range []uint64{2, 3} {
+		for n := range uint64(8) {
+			seed := e.otherSeed(origin, n)
+			seeds[seed], starts[e.cfg.Spec.StartSeed(seed)] = true, true
+		}
+	}
+	if len(seeds) != 16 || len(starts) != 4 {
+		t.Errorf("got %d seeds with %d starts, want 16 with 4", len(seeds), len(starts))
+	}
+}

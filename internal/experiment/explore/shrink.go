@@ -205,11 +205,7 @@ func (s *shrinker) failsEarly(ctx context.Context, run failedRun) bool {
 // The earlier faults often just shift the timing, and another seed may have that timing without
 // them.
 func (s *shrinker) tryOtherSeeds(ctx context.Context) {
-	const (
-		tries    = 24
-		mostKept = 4
-		apart    = 1_000_000 // so that these are not the seeds of other failures
-	)
+	const tries, mostKept = 24, 4
 	for try := 1; try <= tries && len(s.Faults) > 2; try++ {
 		kept := 1 + try%min(mostKept, len(s.Faults)-1)
 		// An early beginning makes the run short, and a different one meets other phases of the
@@ -217,7 +213,7 @@ func (s *shrinker) tryOtherSeeds(ctx context.Context) {
 		begin := time.Second + time.Duration(try)*130*time.Millisecond
 		last, movedBy := moveEarlier(s.Faults[len(s.Faults)-kept:], begin)
 		restore := s.save()
-		s.Seed = s.Origin + uint64(try)*apart
+		s.Seed = s.otherSeed(s.Origin, uint64(try-1))
 		if s.limit > 0 {
 			s.limit = (s.limit - movedBy).Truncate(time.Second) + 2*time.Second
 		}
