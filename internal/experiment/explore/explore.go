@@ -89,6 +89,7 @@ type explorer struct {
 
 	mu        sync.Mutex
 	begun     uint64          // guarded by mu; the number of seeds that have begun, or are reserved
+	taken     uint64          // guarded by mu; the highest seed that a job got without a reservation
 	reserved  []uint64        // guarded by mu; see nextSeed
 	found     Findings        // guarded by mu
 	durations []*pooledValues // guarded by mu; from the runs that passed

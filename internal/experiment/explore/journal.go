@@ -25,7 +25,8 @@ type Journal struct {
 	// earlier has the runs that the file had when it was opened, and done their seeds.
 	earlier *shardFile
 	done    map[uint64]bool
-	err     error // of the first write that has failed, which may have left half a line
+	highest uint64 // of done
+	err     error  // of the first write that has failed, which may have left half a line
 }
 
 // NewJournal returns an empty journal. Only when the first run has finished does it call
@@ -97,7 +98,7 @@ func (j *Journal) read(m *shardMerger) (size int64, err error) {
 			if err := m.checkRealFiles(&s); err != nil {
 				return 0, err
 			}
-			j.done[s.Reached] = true
+			j.done[s.Reached], j.highest = true, max(j.highest, s.Reached)
 			m.add(&s)
 		}
 		size += int64(len(line))

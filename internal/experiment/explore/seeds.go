@@ -24,13 +24,13 @@ func (e *explorer) nextSeed(previous uint64) (seed uint64, ok bool) {
 	own := slices.IndexFunc(e.reserved, isOwn)
 	for own < 0 && e.begun < e.seeds() && !e.isLate() {
 		seed = e.seed(e.begun)
-		groupHasBegun := e.begun > 0 && e.sameStart(seed, e.lastSeedBegun())
 		e.begun++
 		switch {
 		case e.cfg.Journal.has(seed):
-		case groupHasBegun && !isOwn(seed):
+		case e.sameStart(seed, e.taken) && !isOwn(seed):
 			e.reserved = append(e.reserved, seed)
 		default:
+			e.taken = seed
 			return seed, true
 		}
 	}
@@ -45,6 +45,9 @@ func (e *explorer) nextSeed(previous uint64) (seed uint64, ok bool) {
 
 // isLate reports whether the time for further seeds is over. The lock is held.
 func (e *explorer) isLate() bool {
+	if j := e.cfg.Journal; j != nil && e.lastSeedBegun() < j.highest { // an interrupt has left gaps
+		return false
+	}
 	ranMinimum := e.begun > 0 && e.lastSeedBegun() >= e.cfg.AtLeast
 	return e.cfg.For > 0 && ranMinimum && time.Since(e.began) >= e.cfg.For
 }

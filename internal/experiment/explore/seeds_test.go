@@ -52,6 +52,23 @@ func TestOrderOfSeedsThatShareStarts(t *testing.T) {
 	}
 }
 
+func TestResumedSearchFillsItsGapsFirst(t *testing.T) {
+	t.Parallel()
+	for budget, want := range map[time.Duration][]uint64{0: {2, 3, 4, 6, 7, 8, 10}, time.Second: {2, 3, 4, 6, 7, 8}} {
+		e := &explorer{began: time.Now().Add(-budget), cfg: Config{
+			Spec: sim.Spec{SharesStarts: true}, First: 1, Last: 10, For: budget,
+			Journal: &Journal{done: map[uint64]bool{1: true, 5: true, 9: true}, highest: 9},
+		}}
+		var got []uint64
+		for seed, ok := e.nextSeed(0); ok; seed, ok = e.nextSeed(seed) {
+			got = append(got, seed)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("with a budget of %s: got the seeds %v, want %v", budget, got, want)
+		}
+	}
+}
+
 // TestOtherSeedsNeedFewStarts also checks that two failures get different seeds, which name their files.
 func TestOtherSeedsNeedFewStarts(t *testing.T) {
 	t.Parallel()

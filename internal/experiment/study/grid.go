@@ -22,7 +22,7 @@ type Grid struct {
 	Axes []report.Axis
 	// Points are in the order of Combinations.
 	Points []Point
-	// Each point has Runs runs, with the seeds from Seed on.
+	// Each point has Runs runs, the first with Seed. See Locate for the others.
 	Seed uint64
 	Runs int
 }
