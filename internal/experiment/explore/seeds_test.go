@@ -41,7 +41,7 @@ func TestOrderOfSeedsThatShareStarts(t *testing.T) {
 				begun[now] = append(begun[now], text)
 				slices.Sort(begun[now])
 				mu.Unlock()
-				time.Sleep(time.Second)
+				time.Sleep(time.Second) //nolint:forbidigo // virtual time
 				return passed(), nil
 			}
 			_, err := Run(t.Context(), cfg)
