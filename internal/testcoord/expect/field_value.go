@@ -41,10 +41,7 @@ var enumValues = map[string]map[string][]string{
 	"data":     {"deleted": booleans},
 	"fault": {
 		"active": booleans, "one_way": booleans,
-		"kind": slices.Concat(networkKinds, []string{
-			event.Freeze, event.Stall, event.Clock, event.Disk, event.Router, event.Reset, event.Move, event.Respawn,
-			event.Corrupt,
-		}),
+		"kind": event.FaultKinds(),
 	},
 
 	"members":                 {"state": States},

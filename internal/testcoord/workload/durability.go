@@ -72,7 +72,7 @@ func (r *finalReader) readRound(ctx context.Context, c *client, committed commit
 	for keys := range slices.Chunk(pending, c.MaxTxn) {
 		request := phrase.Each(keys, func(key string) txn.Step { return txn.Step{F: "r", Key: key} })
 		o := newRequestFor[json.RawMessage](txnField, txnType, fields{txnField: request})
-		o.probe = true
+		o.probe, o.readOnly = true, true
 		c.do(o)
 		steps, ok := answerValue[[]txn.Step](o)
 		for _, s := range steps {
@@ -157,7 +157,7 @@ func (w *transactions) checkDurability() *record.Verdict {
 	}
 	switch active := w.serverFault(blocking(w.faults().Active())); {
 	case missing > 0 && active != "":
-		return new(inconclusive(nil, "the final reads lack %s, but %q is still active",
+		return new(w.excusedVerdict("the final reads lack %s, but %q is still active",
 			phrase.Counted(missing, "committed write"), active))
 	case len(lost) > 0:
 		return new(w.missedVerdict(lostValues, "were lost", lost))
@@ -168,7 +168,7 @@ func (w *transactions) checkDurability() *record.Verdict {
 	if failed := w.unexcusedSilences(w.lastReads()); len(failed) > 0 {
 		return new(withEvidence(failedVerdict(noRecovery, "", []string{w.errorOf(failed[0])}, "%s", summary), failed[0]))
 	}
-	return new(inconclusive(nil, "%s, so writes may be lost; end all faults before the workload ends", summary))
+	return new(w.excusedVerdict("%s, so writes may be lost; end all faults before the workload ends", summary))
 }
 
 // missedVerdict counts the transactions of some writes, and shows the earliest. what says what

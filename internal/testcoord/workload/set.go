@@ -93,7 +93,7 @@ func (w *set) check() record.Verdict {
 		}
 		return trace.verdict(w.advise(trace), lost, len(values))
 	case len(missing) > 0:
-		return blockedByFaultVerdict(len(missing), len(values), blockingFault)
+		return w.blockedByFaultVerdict(len(missing), len(values), blockingFault)
 	case len(latencies) == 0:
 		return inconclusive(nil, "no value was read")
 	case len(final) == 0:

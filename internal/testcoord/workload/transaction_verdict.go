@@ -78,6 +78,8 @@ func (w *transactions) checkIsolation() record.Verdict {
 		return inconclusive(nil, "no transaction was sent")
 	case len(findings) > 0:
 		return w.anomalyVerdict(models, findings, history)
+	case len(w.acknowledged()) == 0 && !w.maelstromMode:
+		return inconclusive(w.firstError(txnType), "no txn with a write succeeded")
 	case w.demands.overlap && w.figures.Transactions.Serial() && !w.testsOnlyFaults():
 		return inconclusive(nil, `no two transactions overlapped, so isolation was not tested; use several clients, and "concurrency 1n"`)
 	}

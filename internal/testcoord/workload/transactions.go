@@ -37,7 +37,10 @@ func (w *transactions) next(*client) *operation {
 			steps[i].F, steps[i].Value = w.write, w.keys.write(key)
 		}
 	}
-	return newRequestFor[json.RawMessage](txnField, txnType, fields{"txn": steps})
+	o := newRequestFor[json.RawMessage](txnField, txnType, fields{"txn": steps})
+	// Maelstrom is content with any transaction that succeeds.
+	o.readOnly = !w.maelstromMode && !slices.ContainsFunc(steps, func(s txn.Step) bool { return s.F == w.write })
+	return o
 }
 
 // perform sends a transaction, and checks that the steps in the answer match those of the request.
