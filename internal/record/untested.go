@@ -96,7 +96,7 @@ func Untested(keptUnsynced bool, withoutLoad string, duringFaults RequestCounts,
 		parts = append(parts, fmt.Sprintf("progress during faults (only %d of %d requests succeeded)", n.OK, n.Requests))
 	}
 	if txns.Serial() {
-		parts = append(parts, `isolation (no two transactions overlapped; raise "concurrency" and "rate")`)
+		parts = append(parts, `isolation (no two transactions overlapped; raise "concurrency" and "rate", or add clients)`)
 	}
 	if parts == nil {
 		return ""

@@ -62,6 +62,14 @@ type Verdict struct {
 
 func (v *Verdict) Error() string { return v.Summary }
 
+// AddBasis adds a remark to the basis of the verdict.
+func (v *Verdict) AddBasis(remark string) {
+	if v.Basis != "" {
+		v.Basis += "; "
+	}
+	v.Basis += remark
+}
+
 // CheckResult is what the record keeps of the verdict on a step or an invariant.
 type CheckResult struct {
 	// Err is why a step failed or was skipped, or why an invariant could not be checked.

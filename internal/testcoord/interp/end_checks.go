@@ -127,12 +127,16 @@ func (c *Coordinator) runEndChecks(ctx context.Context, last bool) (cleanup []*s
 func (c *Coordinator) checkInvariant(ctx context.Context, i *invariant.Invariant) record.Verdict {
 	complete := c.nothingFailed()
 	var silent []record.Warning
+	var remarks []string
 	if i.History != nil && c.suite.Strict && complete && ctx.Err() == nil {
-		silent = workload.ReadKeys(ctx, workloadLab{c, &stackSet{}}, c.peersInvolvedIn(i.History.Reads), i.History)
+		silent, remarks = workload.ReadKeys(ctx, workloadLab{c, &stackSet{}}, c.peersInvolvedIn(i.History.Reads), i.History)
 	}
 	run := c.RecordForChecks()
 	run.Missed = c.Missed()
 	v := i.Check(run)
+	for _, remark := range remarks {
+		v.AddBasis(remark)
+	}
 	// Some peers did not answer the final reads. The other warnings only follow from that.
 	if silent != nil {
 		v.Warnings = silent

@@ -18,7 +18,15 @@ type Client struct {
 	answers  chan Message // to the latest request, or late ones to requests before
 	answered origin       // of the latest answer
 	forInit  bool         // it sends "init", which a restarted node gets before other requests
+	exchange Exchange     // of the latest request
 }
+
+// Exchange has the positions of a request and its answer among all messages of the wire. Answer is 0
+// if none has come.
+type Exchange struct{ Request, Answer int }
+
+// Exchange returns the positions of the messages of the latest Call.
+func (c *Client) Exchange() Exchange { return c.exchange }
 
 // Client returns a new client. Close it after use.
 func (w *Wire) Client() *Client {
@@ -60,6 +68,7 @@ func (c *Client) Call(ctx context.Context, node string, request Body) (Answer, e
 	if request["type"] == "topology" {
 		c.wire.topologies[node] = body
 	}
+	c.exchange = Exchange{Request: c.wire.sent + 1}
 	c.wire.send(Message{Src: c.name, Dest: node, Body: json.RawMessage(JSON(body)), fromInit: c.forInit})
 	c.wire.mu.Unlock()
 	for {
@@ -70,7 +79,7 @@ func (c *Client) Call(ctx context.Context, node string, request Body) (Answer, e
 			c.wire.repairAnswer(m.Src, a)
 			switch id := a["in_reply_to"]; {
 			case string(id) == strconv.Itoa(c.last):
-				c.answered = m.origin
+				c.answered, c.exchange.Answer = m.origin, m.ID
 				return c.accept(a, request)
 			case c.wire.blames() && !c.hasSent(id):
 				c.wire.Blame(m.origin.node, m.origin.line, errWrongID)

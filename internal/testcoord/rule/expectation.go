@@ -152,7 +152,7 @@ func (w *expectationRun) noteValueless(v *record.Verdict) {
 	}
 	expect.NoteValueless(v, owing)
 	if excused := phrase.Without(peersOf(lacking), peersOf(owing)); len(excused) > 0 && v.Result == record.CheckPassed {
-		v.Basis = strings.TrimSuffix("no value at "+shortList(excused)+" when the check ended; "+v.Basis, "; ")
+		v.Basis = strings.TrimSuffix("no value at "+phrase.Ranges(excused)+" when the check ended; "+v.Basis, "; ")
 	}
 }
 

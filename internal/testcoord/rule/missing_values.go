@@ -3,6 +3,8 @@ package rule
 import (
 	"slices"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
@@ -42,10 +44,20 @@ func (s *sampler) missingValues() []expect.Sample {
 	return slices.Concat(filter(lacking, needed), s.evaluator.unexcused(slices.DeleteFunc(lacking, needed), s.rule.Peers))
 }
 
+// noteMissingValues records which peers owe a value at the end of the rule, and which are excused.
+func (s *sampler) noteMissingValues(missing []expect.Sample) {
+	ev, r := s.evaluator, s.rule
+	r.missingValues, r.excused = missing, ""
+	if others := phrase.Without(peersOf(s.valueless()), peersOf(missing)); len(others) > 0 {
+		active := ev.book.ActiveFaults(ev.peers.Now()).WithoutDeaths()
+		r.excused = record.DescribeExcused(others, active.Explainer(ev.silenceAmong(r.Peers)))
+	}
+}
+
 // awaitsValues records which peers have given no value to a rule that has become true, and reports
 // whether to wait for them.
 func (s *sampler) awaitsValues() bool {
-	s.rule.missingValues = s.missingValues()
+	s.noteMissingValues(s.missingValues())
 	return s.evaluator.Strict && len(s.rule.missingValues) > 0
 }
 

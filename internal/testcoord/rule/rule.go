@@ -66,6 +66,7 @@ type Rule struct {
 
 	comparability comparabilityLog
 	missingValues []expect.Sample // the running peers without a value when the rule ended
+	excused       string          // names the further ones that a fault has excused
 }
 
 // Probes has the probe of each peer. They differ only in their texts, if these use $SELF or $I.
@@ -104,6 +105,9 @@ func (r *Rule) isInvariant() bool { return r.Until != nil }
 func (r *Rule) addWarnings(v *record.Verdict) {
 	r.comparability.addWarnings(v)
 	expect.NoteValueless(v, r.missingValues)
+	if r.excused != "" && v.Result == record.CheckPassed {
+		v.AddBasis("no value at " + r.excused)
+	}
 }
 
 // spreadTime is how long a value may take to reach the other peers, unless an invariant has a

@@ -137,7 +137,7 @@ func (ev *Evaluator) holdSamples(ctx context.Context, r *Rule, over <-chan struc
 		h.verdict = h.suspicions.longest
 	}
 	if ctx.Err() == nil {
-		r.missingValues = h.missingValues() // for the warnings of the rule
+		h.noteMissingValues(h.missingValues()) // for the warnings of the rule
 	}
 	v := h.conclude(cmp.Or(h.checker.err, err))
 	if h.verdict.Result != record.CheckViolated { // a real violation makes these warnings redundant
@@ -171,7 +171,7 @@ func (h *stateInvariant) conclude(err error) record.Verdict {
 		return h.inconclusiveVerdict()
 	}
 	basis := fmt.Sprintf("based on %d of %s", h.testedRounds, phrase.Counted(h.rounds, "sample"))
-	if lacking := phrase.Without(h.peersWithoutValue(), peersOf(r.missingValues)); len(lacking) > 0 { // a warning names the others
+	if lacking := phrase.Without(h.peersWithoutValue(), peersOf(h.valueless())); len(lacking) > 0 { // addWarnings names the others
 		basis += "; no value at " + shortList(lacking)
 	}
 	return record.Verdict{Result: record.CheckPassed, Basis: basis, Warnings: h.hangWarnings()}

@@ -65,8 +65,10 @@ func AskAgain(ctx context.Context, lab Lab, peers []string, line string) record.
 // ReadKeys reads each key of a linearizability invariant once more, at all running peers, so that a
 // lost last write shows. It repeats each read until it returns a value, or until the default
 // recovery time is over. It records the successful reads, and returns a warning for the peers that
-// should have answered but did not.
-func ReadKeys(ctx context.Context, lab Lab, peers []string, checked *invariant.History) []record.Warning {
+// should have answered but did not. remarks name the peers that a fault has excused.
+func ReadKeys(
+	ctx context.Context, lab Lab, peers []string, checked *invariant.History,
+) (warnings []record.Warning, remarks []string) {
 	h := defaultHistory(lab, peers)
 	if checked.AnyServes { // one answering peer is enough
 		h.Serving = "any"
@@ -78,12 +80,12 @@ func ReadKeys(ctx context.Context, lab Lab, peers []string, checked *invariant.H
 		h.retryAfterFaults(waiting, lab.Now(), func() bool { return r.round(ctx) })
 	}
 	for _, line := range r.lines {
-		if asked := r.asked(line); len(h.unexcusedSilences(asked)) > 0 {
-			h.warnOfSilentPeers(asked, strconv.Quote(line))
+		h.warnOfSilentPeers(r.asked(line), strconv.Quote(line))
+		if h.strictWarnings != nil {
 			break
 		}
 	}
-	return h.strictWarnings
+	return h.strictWarnings, h.remarks
 }
 
 // keyReader has the state of ReadKeys.

@@ -28,7 +28,7 @@ func (o *operation) transaction() txn.Txn {
 }
 
 func (w *transactions) check() record.Verdict {
-	w.figures.Transactions = countOverlaps(w.withoutProbes())
+	w.figures.Transactions = w.countOverlaps(w.withoutProbes())
 	isolation, durability := w.checkIsolation(), w.checkDurability()
 	switch {
 	case durability == nil:
@@ -44,16 +44,35 @@ func (w *transactions) check() record.Verdict {
 	return isolation
 }
 
-// countOverlaps counts transactions, which are in the order of their starts.
-func countOverlaps(ops []*operation) record.TransactionCounts {
-	n, busyUntil := record.TransactionCounts{Sent: len(ops)}, 0
+// countOverlaps counts transactions, which are in the order of their starts. Requests to the same
+// client program may only have queued in its input, so that no server saw them together. They count
+// only if that program is known to be concurrent.
+func (w *transactions) countOverlaps(ops []*operation) record.TransactionCounts {
+	n, concurrent := record.TransactionCounts{Sent: len(ops)}, concurrentPeers(ops)
+	busyUntil := map[string]int{} // by peer
 	for _, o := range ops {
-		if o.startSeq < busyUntil {
+		queues := w.demands.overlap && !concurrent[o.Peer]
+		overlapsAt := func(peer string) bool { return o.startSeq < busyUntil[peer] && (peer != o.Peer || !queues) }
+		if slices.ContainsFunc(w.Peers, overlapsAt) {
 			n.Overlapping++
 		}
-		busyUntil = max(busyUntil, o.endSeq)
+		busyUntil[o.Peer] = max(busyUntil[o.Peer], o.endSeq)
 	}
 	return n
+}
+
+// concurrentPeers returns the peers that have answered a request before an earlier one.
+func concurrentPeers(ops []*operation) map[string]bool {
+	answered := slices.DeleteFunc(slices.Clone(ops), func(o *operation) bool { return o.exchange.Answer == 0 })
+	slices.SortFunc(answered, func(a, b *operation) int { return a.exchange.Request - b.exchange.Request })
+	concurrent, previousAnswer := map[string]bool{}, map[string]int{}
+	for _, o := range answered {
+		if o.exchange.Answer < previousAnswer[o.Peer] {
+			concurrent[o.Peer] = true
+		}
+		previousAnswer[o.Peer] = o.exchange.Answer
+	}
+	return concurrent
 }
 
 // checkIsolation looks for the anomalies that the consistency models forbid.
@@ -86,10 +105,10 @@ func (w *transactions) checkIsolation() record.Verdict {
 	return record.CheckPassed.Verdict("%d transactions, no anomaly that %s forbids", len(history), models)
 }
 
-// testsOnlyFaults reports whether the suite asks for a single session with "concurrency 1", and has
+// testsOnlyFaults reports whether the suite has a single client program or "concurrency 1", and has
 // injected faults. Such a run tests that each commit takes effect exactly once.
 func (w *transactions) testsOnlyFaults() bool {
-	return w.Clients == "1" && len(w.lab.Record().InjectedFaults()) > 0
+	return (w.Clients == "1" || len(w.Peers) == 1) && len(w.lab.Record().InjectedFaults()) > 0
 }
 
 func (w *transactions) anomalyVerdict(models string, findings []txn.Finding, history []txn.Txn) record.Verdict {
