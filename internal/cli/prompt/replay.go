@@ -32,9 +32,10 @@ type replayRunner struct {
 // the shell command that opens the replay at a time.
 func (p *Prompt) AttachReplay(run *sim.Replay, at time.Duration, link func(time.Duration) string) error {
 	m := &replayRunner{prompt: p, run: run}
-	if err := m.jump(at); err != nil {
+	if err := m.moveTo(at); err != nil { // no moment may be open yet, so there is no record to show
 		return err
 	}
+	m.syncPrompt()
 	p.runner = m
 	m.addBuiltins()
 	p.builtins["save"] = builtin{
@@ -139,9 +140,14 @@ const (
 // Seconds formats a time so that the builtin "at" understands it.
 func Seconds(t time.Duration) string { return fmt.Sprintf("%.4fs", t.Seconds()) }
 
-// jump goes to a time of the run. A fork can only go forward.
+// jump goes to a time of the run, and updates the prompt.
 func (r *replayRunner) jump(t time.Duration) error {
 	defer r.syncPrompt()
+	return r.moveTo(t)
+}
+
+// moveTo moves the simulation to a time. A fork can only go forward.
+func (r *replayRunner) moveTo(t time.Duration) error {
 	defer r.showProgress("going to " + Seconds(t))()
 	if !r.forked {
 		err := r.run.At(t)
