@@ -133,6 +133,16 @@ var verdictLines = map[record.Result]string{
 	record.Undecided:     "Errors occurred during analysis, but no anomalies found.",
 }
 
+// verdictLine returns the verdict in words.
+func (r *runResults) verdictLine() string {
+	for _, w := range r.step.Warnings {
+		if w.Topic == workload.NeverAnswered && r.verdict == record.CheckPassed {
+			return "No anomalies found, but some nodes never answered."
+		}
+	}
+	return verdictLines[r.verdict]
+}
+
 // End saves a run, and prints its verdict in the words of Maelstrom. runnerErr is the error that
 // kept the run from starting or finishing, or nil.
 func (s *store) End(out io.Writer, run *record.Run, runnerErr error) {
@@ -142,7 +152,7 @@ func (s *store) End(out io.Writer, run *record.Run, runnerErr error) {
 		_, _ = fmt.Fprintln(out, "results:", s.runDir)
 	}
 	if r.finished {
-		_, _ = fmt.Fprintln(out, verdictLines[r.verdict])
+		_, _ = fmt.Fprintln(out, r.verdictLine())
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/workload"
 	"peerlab.example/peerlab/internal/testkit/released"
 )
 
@@ -62,6 +63,8 @@ func TestStoreVerdicts(t *testing.T) {
 	interrupted.Interrupted = true
 	inconclusive := endedRun("unknown: no value was read")
 	inconclusive.Operations = inconclusive.Operations[:1]
+	silent := endedRun("")
+	silent.Steps[0].Warnings = []record.Warning{{Kind: record.Silent, Topic: workload.NeverAnswered}}
 	for _, test := range []struct {
 		run         *record.Run
 		broken      error
@@ -69,6 +72,7 @@ func TestStoreVerdicts(t *testing.T) {
 		undecided   bool
 	}{
 		{endedRun(""), nil, "true", "Everything looks good!\n", false},
+		{silent, nil, "true", "some nodes never answered.\n", false},
 		{endedRun("invalid: lost"), nil, "false", "Analysis invalid!\n", false},
 		{inconclusive, nil, ":unknown", "no anomalies found.\n", true},
 		{endedRun("unknown: no add succeeded"), nil, "false", "Analysis invalid!\n", false},
@@ -85,8 +89,8 @@ func TestStoreVerdicts(t *testing.T) {
 			t.Errorf("got %q, undecided %t; want %q, %t", &out, s.undecided, test.last, test.undecided)
 		}
 	}
-	if runs := storedRuns(os.DirFS(s.root)); len(runs) != 6 || notes.Len() > 0 {
-		t.Errorf("got %d runs and the notes %q, want 6 and none", len(runs), notes)
+	if runs := storedRuns(os.DirFS(s.root)); len(runs) != 7 || notes.Len() > 0 {
+		t.Errorf("got %d runs and the notes %q, want 7 and none", len(runs), notes)
 	}
 }
 
