@@ -40,7 +40,8 @@ func TestCopiesOfClusters(t *testing.T) {
 }
 
 // testCopies runs each suite three times in one worker. The first run has no copy, the second makes
-// one, and the third begins from it. Seed 2 also replaces the seed of its start.
+// one, and the third begins from it. Seed 2 also replaces the seed of its start, unless the
+// suite has a measure.
 func testCopies(t *testing.T, suites []copiedSuite) {
 	peerlab := program.Peerlab(t, program.Simulates)
 	for _, s := range suites {

@@ -14,7 +14,8 @@ import (
 
 // This file prints the totals of a search: its warnings, faults and operations.
 
-// showTotals prints each warning once for all seeds, and then the numbers of faults and operations.
+// showTotals prints each warning once for all seeds, and then the numbers of faults, operations
+// and starts.
 func (f *exploreCommand) showTotals(found *explore.Findings) {
 	// The statistics of one graph, such as shape.degree, are separate measures with the same
 	// warnings. Print those only once, under the name of the graph.
@@ -35,6 +36,23 @@ func (f *exploreCommand) showTotals(found *explore.Findings) {
 	if found.Runs > 0 {
 		f.print([]string{totalsLine(found.Totals)})
 	}
+	if line := startsLine(&f.explore, found); line != "" {
+		f.print([]string{line})
+	}
+}
+
+// startsLine says how many starts a search had. It returns "" if each seed had its own.
+func startsLine(search *explore.Config, found *explore.Findings) string {
+	starts, exact := search.Starts(found)
+	if !search.Spec.SharesStarts || starts == found.Runs {
+		return ""
+	}
+	bound := ""
+	if !exact {
+		bound = "at most "
+	}
+	const text = "starts: %s%d for %d seeds; seeds with the same start share their programs' random state"
+	return fmt.Sprintf(text, bound, starts, found.Runs)
 }
 
 // graphOf returns the name of the graph that a measure describes: "shape" for "shape.degree". ok is

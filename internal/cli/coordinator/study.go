@@ -63,7 +63,7 @@ func newStudy(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	flags.StringArrayVar(&f.vary, "vary", nil,
 		"param to vary and its values, `NAME=V1,V2,…`, or a range such as 1..3 or 0ms..100ms:20; repeatable")
 	flags.IntVar(&f.grid.Runs, "runs", 3, "runs for each combination of values")
-	flags.Uint64Var(&f.grid.Seed, "seed", 1, "seed of the first run of each combination; each further run adds 1, or 4 if seeds share a start")
+	flags.Uint64Var(&f.grid.Seed, "seed", 1, "seed of the first run of each combination; each further run adds 1")
 	flags.StringVar(&f.dir, "report", "", "write a web page, charts and the data to `DIR`")
 	f.addResume(flags)
 	flags.StringVar(&f.shard, "shard", "", "run one shard of the study, such as `3/8`, and write its result for --merge")
@@ -168,6 +168,10 @@ func (f *studyCommand) study(ctx context.Context) (failed bool, err error) {
 	if f.shard == "" && found.Runs > 0 { // a shard has too few runs for tables; --merge shows them
 		f.show(s)
 		err = errors.Join(err, sampler.addTo(s), f.write(s))
+	}
+	if starts := f.grid.Starts(found.Summaries); starts < len(found.Summaries) {
+		const text = `starts: %d for %d runs, so the runs are not independent; a "measure" line gives each its own start`
+		f.print([]string{fmt.Sprintf(text, starts, len(found.Summaries))})
 	}
 	f.printEngine(s.Settings)
 	endedWithError := err != nil && ctx.Err() == nil

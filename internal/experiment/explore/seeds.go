@@ -56,6 +56,19 @@ func (e *explorer) sameStart(a, b uint64) bool {
 	return e.cfg.Spec.StartSeed(a) == e.cfg.Spec.StartSeed(b)
 }
 
+// Starts returns how many different starts the seeds of a search had. If some seeds in its range did
+// not run, the number is not exact, but an upper bound.
+func (c *Config) Starts(found *Findings) (starts int, exact bool) {
+	seeds := c.Shard.Count(found.First, found.Last)
+	var previous uint64
+	for n := uint64(0); n < seeds && starts < found.Runs; n++ {
+		if start := c.Spec.StartSeed(c.Shard.seed(found.First, n)); start != previous {
+			starts, previous = starts+1, start
+		}
+	}
+	return starts, seeds == uint64(found.Runs) //nolint:gosec // not negative
+}
+
 // startRecurs reports whether the search has a later seed with the same start.
 func (e *explorer) startRecurs(seed uint64) bool {
 	next := e.cfg.Shard.seed(seed, 1)

@@ -22,7 +22,7 @@ type Grid struct {
 	Axes []report.Axis
 	// Points are in the order of Combinations.
 	Points []Point
-	// Each point has Runs runs, the first with Seed. See Locate for the others.
+	// Each point has Runs runs, the first with Seed. Each further run adds 1.
 	Seed uint64
 	Runs int
 }
@@ -39,12 +39,25 @@ type Point struct {
 // Size returns the number of runs. They have the numbers from 1 to Size.
 func (g *Grid) Size() uint64 { return uint64(len(g.Points) * g.Runs) } //nolint:gosec // not negative
 
-// Locate returns the index of a run's point, and its seed. The runs of a point must be independent,
-// so it skips the seeds that would share a start.
+// Locate returns the index of a run's point, and its seed.
 func (g *Grid) Locate(number uint64) (point int, seed uint64) {
 	runs := uint64(g.Runs)           //nolint:gosec // not negative
 	point = int((number - 1) / runs) //nolint:gosec // there are few points
-	return point, g.Seed + (number-1)%runs*g.Points[point].Spec.SeedsPerStart()
+	return point, g.Seed + (number-1)%runs
+}
+
+// Starts returns how many different starts some runs had. See sim.Spec.StartSeed.
+func (g *Grid) Starts(runs []explore.Summary) int {
+	type start struct {
+		point int
+		seed  uint64
+	}
+	seen := map[start]bool{}
+	for _, run := range runs {
+		point, seed := g.Locate(run.Seed)
+		seen[start{point, g.Points[point].Spec.StartSeed(seed)}] = true
+	}
+	return len(seen)
 }
 
 // Name returns the name of a run, such as "n = 30, up = 2m, seed 1".
@@ -59,7 +72,7 @@ func (g *Grid) Runner(runners []explore.Runner) explore.Runner {
 	return func(ctx context.Context, numbered *sim.Spec) (*record.Run, error) {
 		point, seed := g.Locate(numbered.Seed)
 		spec := g.Points[point].Spec
-		spec.Seed, spec.Abrupt = seed, sim.Abruptly((seed-g.Seed)/spec.SeedsPerStart())
+		spec.Seed, spec.Abrupt = seed, sim.Abruptly(seed-g.Seed)
 		run, err := runners[point](ctx, &spec)
 		if err != nil {
 			err = fmt.Errorf("%s: %w", g.Name(numbered.Seed), err)

@@ -20,6 +20,7 @@ func init() {
 type Sometimes struct{ Expect }
 
 func (p *parser) sometimes(l words.Line) (any, error) {
+	p.suite.hasSometimes = true
 	if splitRule(l.After(1)).isRule() {
 		return p.sometimesRule(l)
 	}
