@@ -57,6 +57,12 @@ func TestRunWatch(t *testing.T) {
 	write("b.lab", "alice echo three and four\n")
 	see("PASS", 3)
 	see("waiting for a file to change", 5)
+	write("lib/main.sh", "true\n")
+	write("a.lab", "peers alice\nfiles lib\ncommand main = sh lib/main.sh\nalice main\n")
+	see("PASS", 4)
+	write("lib/main.sh", "echo the edited script; false\n")
+	see("the edited script", 1)
+	see("waiting for a file to change", 7)
 	if err := cmd.Process.Signal(syscall.SIGINT); err != nil {
 		t.Fatal(err)
 	}

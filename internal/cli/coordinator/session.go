@@ -51,6 +51,8 @@ type session struct {
 	// programs records the state of the Go source of the programs that the suites start. Only
 	// --watch sets it.
 	programs gobuild.Snapshot
+	// watched has the suites of the latest round of --watch, for their "files" lines.
+	watched []*suite.Suite
 }
 
 // runSuites runs the suites in these files and directories as planned.
@@ -145,6 +147,7 @@ func (s *session) runOnce(ctx context.Context, paths []string) error {
 		return err
 	}
 	if f.watch {
+		s.watched = suites
 		s.watchPrograms(ctx, suites)
 	}
 	if err := errors.Join(f.reports.check(), cmdline.CheckDir("--logs", f.logs), f.checkDump(suites)); err != nil {

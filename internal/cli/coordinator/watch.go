@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"slices"
 	"testing"
 	"time"
 
@@ -31,7 +32,7 @@ const (
 	// handoverEnv is the environment variable that tells a child the path of a file with its
 	// handover, as JSON.
 	handoverEnv = "WATCH_HANDOVER_OF_PEERLAB"
-	// watchEvery is the time between checks for changed files.
+	// watchEvery is the shortest time between checks for changed files.
 	watchEvery = 300 * time.Millisecond
 	// stockProgram is the standard peerlab binary. It contains no code of the user, so there is no
 	// warning if its source is missing.
@@ -95,9 +96,11 @@ func ownRebuilder(ctx context.Context) (*gobuild.Rebuilder, error) {
 // watch runs the suites now and after each change of a file that they use, until ctx ends or isOver
 // reports that this version must exit. It prints errors and continues.
 func (s *session) watch(ctx context.Context, paths []string, isOver func() bool) error {
+	// If the output is redirected into the project, each round would otherwise trigger the next.
+	s.flags.Suites.Outputs = append(s.flags.Suites.Outputs, os.Stdout.Name(), os.Stderr.Name())
 	for !isOver() {
 		before := fileStamp(paths...)
-		s.programs = gobuild.Snapshot{}
+		s.programs, s.watched = gobuild.Snapshot{}, nil
 		err := s.runOnce(ctx, paths)
 		changed := func() bool { return fileStamp(paths...) != before || s.changed() || isOver() }
 		if !awaitChange(ctx, s.std, err, changed) {
@@ -131,7 +134,7 @@ func (s *session) changed() bool {
 			return true
 		}
 	}
-	return s.programs.Changed()
+	return s.programs.Changed() || slices.ContainsFunc(s.watched, (*suite.Suite).ProjectChanged)
 }
 
 // awaitChange prints the error of a round, and waits for a change. It returns false if ctx ends.
@@ -141,8 +144,9 @@ func awaitChange(ctx context.Context, std cmdline.Stdio, err error, changed func
 	}
 	cmdline.PrintError(std.Err, err)
 	_, _ = fmt.Fprintln(std.Out, "waiting for a file to change; stop with Ctrl-C")
-	for !changed() {
-		if sleep.For(ctx, watchEvery) != nil {
+	for began := time.Now(); !changed(); began = time.Now() {
+		pause := max(watchEvery, 4*time.Since(began)) // so that a large project does not occupy a core
+		if sleep.For(ctx, pause) != nil {
 			return false
 		}
 	}

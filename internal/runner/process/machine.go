@@ -44,6 +44,9 @@ type Machines struct {
 	closing   chan struct{} // closed by Close
 	processes sync.WaitGroup
 
+	copying sync.Mutex
+	copied  *suite.Suite // guarded by copying; its Project lists the files that the peers have got
+
 	// Open sets these fields.
 	runDir   *runDir
 	suiteDir string            // the directory of the suite
@@ -58,7 +61,7 @@ type Machines struct {
 // NewMachines returns the machines of a run.
 func NewMachines(j *lab.Job, n Network) *Machines {
 	return &Machines{
-		job: j, network: n, closing: make(chan struct{}),
+		job: j, copied: j.Suite, network: n, closing: make(chan struct{}),
 		built: map[string]string{}, spare: map[string]*proctree.Spare{},
 	}
 }

@@ -56,12 +56,13 @@ func (all *Machines) build(ctx context.Context, programs []string) error {
 	return nil
 }
 
-// rebuild replaces the files that build has made. Running processes keep the old ones.
+// rebuild replaces the files that build has made, and the copies of edited files. Running processes
+// keep the old ones that they have open.
 func (all *Machines) rebuild(ctx context.Context) error {
 	for path, file := range all.built {
 		if err := runner.Build(ctx, all.job, path, gobuild.Target{}, file); err != nil {
 			return err
 		}
 	}
-	return nil
+	return all.updateCopies()
 }

@@ -75,7 +75,8 @@ type Job struct {
 	Before func(context.Context, record.Step) error
 	// Late is called once the peers have started, and returns another suite to run on them.
 	Late func() (*suite.Suite, error)
-	// Rebuild builds the suite's programs again, so that restarted peers run new code. It is set
-	// during the run, and only by runners that start peerlab's own program with Setup.Itself.
+	// Rebuild builds the suite's programs again and updates the copies of its "files" lines, so that
+	// restarted peers run new code. It is set during the run, and only by runners that start
+	// peerlab's own program with Setup.Itself.
 	Rebuild func(context.Context) error
 }

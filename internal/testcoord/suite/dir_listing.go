@@ -30,6 +30,9 @@ type Entry struct {
 	Mode fs.FileMode
 	// Link is the relative target of a symbolic link, or "". Only a ProjectPath has links.
 	Link string
+	// Size and ModTime, in Unix nanoseconds, make the entry of an edited file differ. Only the files
+	// of a ProjectPath have them.
+	Size, ModTime int64
 }
 
 // List returns the entries for copying the path from to the path name: one for a file, or a

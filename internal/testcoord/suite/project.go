@@ -30,8 +30,9 @@ type ProjectPath struct {
 	// Version changes with the name, size, mode or time of any entry.
 	Version string
 
-	byName map[string]int // indexes in Entries
-	bytes  int64
+	byName  map[string]int // indexes in Entries
+	bytes   int64
+	outputs []string // see Options.Outputs
 }
 
 func (pp *ProjectPath) isFor(peer string) bool {
@@ -89,8 +90,8 @@ func (p *parser) addProjectPath(name string, peers []string) error {
 			`for a project above that, begin the suite with "paths from .."`)
 	}
 	from, _ := filepath.Abs(filepath.Join(p.currentDir(), name)) // without a working directory, nothing is found
-	added := &ProjectPath{Name: path.Clean(filepath.ToSlash(name)), From: from, Peers: peers}
-	if err := added.list(p.Outputs); err != nil {
+	added := &ProjectPath{Name: path.Clean(filepath.ToSlash(name)), From: from, Peers: peers, outputs: p.Outputs}
+	if err := added.list(); err != nil {
 		return err
 	}
 	if disk := p.suite.MachineLimits.Disk; disk > 0 && added.bytes > disk {

@@ -46,13 +46,34 @@ type projectListing struct {
 	version hash.Hash
 }
 
+// WithCurrentProject returns a copy of the suite, whose Project lists the files as they are now.
+func (s *Suite) WithCurrentProject() (*Suite, error) {
+	current := *s
+	current.Project = nil
+	for _, old := range s.Project {
+		pp := &ProjectPath{Name: old.Name, From: old.From, Peers: old.Peers, outputs: old.outputs}
+		if err := pp.list(); err != nil {
+			return nil, fmt.Errorf("cannot copy %s: %w", pp.Name, err)
+		}
+		current.Project = append(current.Project, pp)
+	}
+	return &current, nil
+}
+
+// ProjectChanged reports whether a "files" line would now copy something else, or fail.
+func (s *Suite) ProjectChanged() bool {
+	current, err := s.WithCurrentProject()
+	sameVersion := func(a, b *ProjectPath) bool { return a.Version == b.Version }
+	return err != nil || !slices.EqualFunc(s.Project, current.Project, sameVersion)
+}
+
 // list finds the entries, except for the outputs of the run.
-func (pp *ProjectPath) list(outputs []string) error {
+func (pp *ProjectPath) list() error {
 	if isAbsent(pp.From) {
 		return fmt.Errorf("there is no file or directory %s", pp.From)
 	}
 	var skipped []fs.FileInfo
-	for _, output := range outputs {
+	for _, output := range pp.outputs {
 		if info, err := os.Stat(output); err == nil {
 			skipped = append(skipped, info)
 		}
@@ -80,7 +101,7 @@ func (l projectListing) add(from, name string, skipped []fs.FileInfo) error {
 	e := Entry{Name: name, From: from, Mode: info.Mode().Perm()}
 	if !info.IsDir() {
 		l.bytes += info.Size()
-		_, _ = fmt.Fprintln(l.version, info.Size(), info.ModTime().UnixNano())
+		e.Size, e.ModTime = info.Size(), info.ModTime().UnixNano()
 		return l.addEntry(e)
 	}
 	e.Mode |= fs.ModeDir | ownerAccess

@@ -15,7 +15,7 @@ func TestFilesSkipsDumps(t *testing.T) {
 	for _, name := range []string{"out/run-1/alice/" + DumpMarker, "out/run-1/alice/core.1", "src/bob/" + DumpMarker, "src/main.py"} {
 		testfile.Write(t, filepath.Join(project.From, name), "")
 	}
-	err := project.list(nil)
+	err := project.list()
 	got, want := phrase.Each(project.Entries, func(e Entry) string { return e.Name }), []string{"src", "src/main.py"}
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %q and error %v, want %q", got, err, want)

@@ -112,3 +112,20 @@ func TestProjectErrors(t *testing.T) {
 		}
 	}
 }
+
+func TestProjectChanged(t *testing.T) {
+	t.Parallel()
+	for file, want := range map[string]bool{
+		"lib/a.py": true, "lib/new.py": true, "report/run.json": false, "lib/__pycache__/a.pyc": false,
+	} {
+		dir := dirWith(t, "lib/a.py")
+		s, err := parseProject(dir, "files .")
+		if err != nil {
+			t.Fatal(err)
+		}
+		testfile.Write(t, dir+"/"+file, "a text of another size")
+		if got := s.ProjectChanged(); got != want {
+			t.Errorf("after writing %s: got %t, want %t", file, got, want)
+		}
+	}
+}
