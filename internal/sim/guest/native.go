@@ -26,7 +26,10 @@ var nativeOverlay embed.FS
 
 const (
 	// libraryTags are the build tags of all programs with nativeFiles: guests, and the worker.
-	libraryTags = "peerlab_machines,netgo,osusergo"
+	libraryTags = "peerlab_machines,netgo"
+	// guestTags keep os/user from linking the C library, with which a guest cannot run in a slot. The
+	// worker sees the real computer, where only that library may know a user.
+	guestTags = "peerlab_native,osusergo," + libraryTags
 	// ownTags are for builds of this program. They leave out gRPC's tracing, which is large.
 	ownTags = "grpcnotrace"
 )
@@ -35,7 +38,7 @@ const (
 // command. All packages use their code for Linux, so none needs changes as for WebAssembly.
 func NativeTarget(flags ...string) gobuild.Target {
 	return gobuild.Target{
-		Tags: "peerlab_native," + libraryTags, Link: nativeLink + " " + seeded.GuestLink,
+		Tags: guestTags, Link: nativeLink + " " + seeded.GuestLink,
 		OwnRuntime: true, ChooseGo: chooseNativeGo, Compile: compileNative,
 		// -trimpath: the places where goroutines stall are identified by import paths.
 		// -buildmode=exe: the seccomp filter recognizes the program's code by its low addresses.

@@ -4,10 +4,12 @@ package guest
 
 import (
 	"encoding/json"
+	"go/build"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"peerlab.example/peerlab/internal/system/gobuild"
@@ -54,6 +56,21 @@ func TestWorkerAndGuestSharePackages(t *testing.T) {
 	const root = "peerlab.example/peerlab"
 	if want := []string{root, root + "/cmd/peerlab", root + "/internal/cli"}; !slices.Equal(twice, want) {
 		t.Errorf("these packages are compiled twice: %v; want only %v", twice, want)
+	}
+}
+
+// Only the C library knows the users of a directory service such as LDAP.
+func TestWorkerLooksUpUsersInTheCLibrary(t *testing.T) {
+	t.Parallel()
+	withCgo := build.Default
+	withCgo.CgoEnabled, withCgo.BuildTags = true, strings.Split(WorkerTarget("").Tags, ",")
+	root, err := exec.CommandContext(t.Context(), "go", "env", "GOROOT").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	user, err := withCgo.ImportDir(filepath.Join(strings.TrimSpace(string(root)), "src", "os", "user"), 0)
+	if err != nil || len(user.CgoFiles) == 0 {
+		t.Errorf("got the files %v and the error %v, want files with cgo", user.GoFiles, err)
 	}
 }
 
