@@ -80,10 +80,16 @@ func (t *thread) getAffinity(a args) int64 {
 
 func (t *thread) setAffinity(a args) int64 {
 	id, size, at := int32(a[0]), uint32(a[1]), a[2]
-	var wanted native.CPUSet
-	t.Peek(at, native.BytesOf(&wanted)[:min(size, cpuSetSize)])
+	var mask unix.CPUSet
+	maskBytes := native.BytesOf(&mask)
+	t.Peek(at, maskBytes[:min(int(size), len(maskBytes))])
 	settings := t.schedOf(id)
-	wanted &= t.allCPUs()
+	// Without "limit cpus", a program may name any processors of the computer that it was configured
+	// for. The machine's only processor stands for all of them.
+	if t.Machine.CPUs == 0 && mask.Count() > 0 {
+		return 0
+	}
+	wanted := native.CPUSet(mask[0]) & t.allCPUs()
 	native.Require(wanted != 0, unix.EINVAL)
 	settings.affinity = wanted
 	return 0

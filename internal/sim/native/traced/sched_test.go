@@ -44,6 +44,17 @@ func TestAffinityOnSeveralProcessors(t *testing.T) {
 	l.want(t, time.Second, "Cpus_allowed:\td\nCpus_allowed_list:\t0,2-3\nrejected\n")
 }
 
+func TestOnlyALimitRejectsAProcessor(t *testing.T) {
+	t.Parallel()
+	need.Programs(t, "taskset")
+	for limit, want := range []string{"1\n1\n", "rejected\nrejected\n"} {
+		l := newLab(t, 1, "")
+		l.alice.CPUs = limit
+		l.shell(`for cpus in 1 2-5; do taskset -c $cpus nproc 2>/dev/null || echo rejected; done`)
+		l.want(t, time.Second, want)
+	}
+}
+
 func TestFilesThatRuntimesProbe(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 1, "")
