@@ -46,6 +46,18 @@ func (l *simulatedLab) noteSanitizerReport(w *machine.World, p *machine.Process,
 	w.Pause()
 }
 
+// noteUndefined warns of a finding of UBSan. Other peers and restarts tend to repeat it, so each
+// source position gets one warning.
+func (l *simulatedLab) noteUndefined(p *machine.Process, u machine.UndefinedBehavior) {
+	if slices.Contains(l.undefined, u.Position) {
+		return
+	}
+	l.undefined = append(l.undefined, u.Position)
+	peer, topic := p.Machine.Name, "UndefinedBehaviorSanitizer: "+guestText(u.Position)
+	warning := record.Tolerated.At([]string{peer}, "%s: %s: %s", peer, topic, guestText(u.Text))
+	l.write(record.Change{Warning: new(warning.About(topic))})
+}
+
 // diagnose answers sim.Diagnose.
 func (l *simulatedLab) diagnose(w *machine.World, peer string) (d crew.Diagnosis) {
 	for _, s := range l.signals {

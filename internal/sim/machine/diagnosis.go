@@ -15,6 +15,12 @@ type FatalSignal struct {
 	IsCrash bool   // whether the signal shows a bug
 }
 
+// UndefinedBehavior is a finding of UBSan.
+type UndefinedBehavior struct {
+	Position string // such as "store.c:12:5"
+	Text     string // such as "division by zero"
+}
+
 // ThreadWait describes what a thread does.
 type ThreadWait struct {
 	State string        // such as "in accept(port 80)" or "running"
@@ -35,6 +41,13 @@ func (p *Process) ReportSignal(s FatalSignal) {
 func (p *Process) ReportSanitizer(report string) {
 	if w := p.world; w.SanitizerReported != nil {
 		w.SanitizerReported(w, p, report)
+	}
+}
+
+// ReportUndefined calls World.UndefinedReported.
+func (p *Process) ReportUndefined(u UndefinedBehavior) {
+	if w := p.world; w.UndefinedReported != nil {
+		w.UndefinedReported(p, u)
 	}
 }
 

@@ -28,6 +28,7 @@ func runBug(t *testing.T, program, script string) string {
 		fmt.Fprintln(&found, s.Program, s.Name, s.Origin)
 	}
 	l.SanitizerReported = func(_ *machine.World, _ *machine.Process, text string) { found.WriteString(text) }
+	l.UndefinedReported = func(_ *machine.Process, u machine.UndefinedBehavior) { fmt.Fprintln(&found, u.Position, u.Text) }
 	l.alice.Disk.WriteFile("/copy", must(os.ReadFile(program)))
 	l.alice.Disk.SetMode("/copy", 0o755)
 	l.shell("exec 2>/dev/null; " + script)
@@ -84,6 +85,18 @@ func TestThreadSanitizer(t *testing.T) {
 		"/program segv":            ".*SUMMARY: ThreadSanitizer: SEGV .* in parse",
 		"echo race:count > known; TSAN_OPTIONS=suppressions=/tmp/known /program race": "hello",
 	})
+}
+
+func TestUndefinedBehaviorSanitizer(t *testing.T) {
+	t.Parallel()
+	const report = `hello\n\S*bugs.c:\d+:\d+ signed integer overflow: [^\n]* 'int'`
+	for _, flag := range []string{"-fsanitize=undefined", "-fsanitize=address,undefined"} {
+		wantBugs(t, compile(t, "testdata/bugs.c", flag), map[string]string{
+			"for i in a b overflow; do /program $i; done":            "hello\nhello\n" + report,
+			"UBSAN_OPTIONS=color=always:log_path=log /copy overflow": report,
+			"echo 'a.c:1:2: runtime error: only text'":               "a.c:1:2: runtime error: only text",
+		})
+	}
 }
 
 func TestLongComputationHasAPlace(t *testing.T) {

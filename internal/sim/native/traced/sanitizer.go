@@ -15,8 +15,17 @@ import (
 	"peerlab.example/peerlab/internal/sim/native"
 )
 
-// This file supports programs with AddressSanitizer or ThreadSanitizer. They get their own address
-// layout, and the host watches for their reports.
+// This file supports programs with sanitizers. The host watches for their reports, and gives those
+// with shadow memory their own address layout.
+
+// sanitizerKind says which sanitizers a program has.
+type sanitizerKind int
+
+const (
+	noSanitizer     sanitizerKind = iota
+	onlyUBSan                     // UndefinedBehaviorSanitizer
+	shadowSanitizer               // AddressSanitizer or ThreadSanitizer, perhaps with UBSan
+)
 
 // sanitizerLayout fits between 0x5500… and 0x5680…, where ThreadSanitizer accepts a program's memory.
 // AddressSanitizer has its heap at 0x5000… or 0x6000…, depending on its version.
@@ -28,43 +37,54 @@ var sanitizerLayout = addressLayout{
 // The first line of a report has one of these titles.
 const addressTitle, threadTitle = "ERROR: AddressSanitizer", "WARNING: ThreadSanitizer"
 
-var sanitizerLibrary = regexp.MustCompile(`\blib(clang_rt\.)?[at]san[.-]`)
+var (
+	sanitizerLibrary = regexp.MustCompile(`\blib(clang_rt\.)?[at]san[.-]`)
+	ubsanLibrary     = regexp.MustCompile(`\blib(clang_rt\.)?ubsan[._-]`)
+	// ubsanFinding matches the first line of a report of UBSan, which is one call of write. The line
+	// begins with a position in the source, or else in a binary.
+	ubsanFinding = regexp.MustCompile(`^(.+:\d+|\(.+\)|<unknown>): runtime error: (.+)\n`)
+	colorCode    = regexp.MustCompile(`\x1b\[\d*m`)
+)
 
 func (p *process) isSanitized() bool { return p.addressLayout == sanitizerLayout }
 
-// chooseLayout sets the addresses for a new program.
+// chooseLayout finds the sanitizer of a new program, and sets its addresses.
 func (p *process) chooseLayout(program *machine.File) {
-	links, known := p.kernel.sanitizers[program.RealPath()]
+	linked, known := p.kernel.sanitizers[program.RealPath()]
 	if !known || isSimulated(program) {
-		links = linksSanitizer(program.Inspect())
-		p.kernel.sanitizers[program.RealPath()] = links
+		linked = linkedSanitizer(program.Inspect())
+		p.kernel.sanitizers[program.RealPath()] = linked
 	}
 	preloads := func(v string) bool { return strings.HasPrefix(v, "LD_PRELOAD=") && sanitizerLibrary.MatchString(v) }
-	p.addressLayout = usualLayout
+	p.sanitizer, p.addressLayout = linked, usualLayout
 	p.NearAt, p.NearEnd, p.OnlyNear = 0, 0, false
-	if links || slices.ContainsFunc(p.env, preloads) {
-		p.addressLayout = sanitizerLayout
+	if linked == shadowSanitizer || slices.ContainsFunc(p.env, preloads) {
+		p.sanitizer, p.addressLayout = shadowSanitizer, sanitizerLayout
 		p.NearAt, p.NearEnd, p.OnlyNear = p.regionsAt, p.regionsEnd, true
 	}
 	p.heapEnd = p.heapAt
 }
 
-// linksSanitizer reports whether a program needs the library of a sanitizer, or contains it.
-func linksSanitizer(program io.ReaderAt) bool {
+// linkedSanitizer returns the sanitizer whose library a program needs or contains.
+func linkedSanitizer(program io.ReaderAt) sanitizerKind {
 	f, err := elf.NewFile(program)
 	if err != nil {
-		return false
+		return noSanitizer
 	}
-	if libraries, _ := f.ImportedLibraries(); slices.ContainsFunc(libraries, sanitizerLibrary.MatchString) {
-		return true
-	}
+	libraries, _ := f.ImportedLibraries()
 	// A sanitizer starts from .preinit_array, which few other programs have. Its symbols may be stripped.
-	constants := f.Section(".rodata")
-	if constants == nil || f.SectionByType(elf.SHT_PREINIT_ARRAY) == nil {
-		return false
+	var constants []byte
+	if section := f.Section(".rodata"); section != nil && f.SectionByType(elf.SHT_PREINIT_ARRAY) != nil {
+		constants, _ = section.Data()
 	}
-	text, _ := constants.Data()
-	return bytes.Contains(text, []byte(addressTitle)) || bytes.Contains(text, []byte(threadTitle))
+	contains := func(text string) bool { return bytes.Contains(constants, []byte(text)) }
+	switch {
+	case slices.ContainsFunc(libraries, sanitizerLibrary.MatchString), contains(addressTitle), contains(threadTitle):
+		return shadowSanitizer
+	case slices.ContainsFunc(libraries, ubsanLibrary.MatchString), contains("UndefinedBehaviorSanitizer"):
+		return onlyUBSan
+	}
+	return noSanitizer
 }
 
 // arrangeForSanitizer changes a new real process from usualLayout to sanitizerLayout.
@@ -108,7 +128,11 @@ func (t *thread) watchForReport() {
 		return
 	}
 	text := make([]byte, min(size, maxReport))
-	if t.ReadMemory(at, text) != 0 || t.report == nil && !t.beginsReport(text) {
+	if t.ReadMemory(at, text) != 0 {
+		return
+	}
+	if t.report == nil && !t.beginsReport(text) {
+		t.watchForUBSan(text)
 		return
 	}
 	t.report, t.reporter = append(t.report, text...), t
@@ -116,6 +140,16 @@ func (t *thread) watchForReport() {
 	if bytes.HasPrefix(text, []byte("SUMMARY: ")) || string(text) == threadReportEnd || len(t.report) >= maxReport {
 		t.endReport()
 		t.sleep(2 * maxTurnTime) // so the world stops before this thread exits
+	}
+}
+
+// watchForUBSan passes on the finding if text begins a report of UBSan.
+func (p *process) watchForUBSan(text []byte) {
+	if !bytes.Contains(text, []byte(" runtime error: ")) { // much faster than the patterns
+		return
+	}
+	if found := ubsanFinding.FindSubmatch(colorCode.ReplaceAll(text, nil)); found != nil {
+		p.ReportUndefined(machine.UndefinedBehavior{Position: string(found[1]), Text: string(found[2])})
 	}
 }
 

@@ -44,6 +44,7 @@ int main(int argc, char **argv) {
 	free(text);
 	if (is("freed")) return text[1];
 	if (is("segv")) return parse(0);
+	if (is("overflow")) counter = argc + __INT_MAX__;
 	if (is("loop")) loop();
 	if (is("child")) return system("echo options:$ASAN_OPTIONS");
 	if (is("reraise") || is("handler-aborts") || is("recovers")) {
