@@ -76,6 +76,24 @@ func finder(t *testing.T, u *sim.Unmodified) func(path string) bool {
 	}
 }
 
+func TestGoTestBinaryIsNotReplacedByMain(t *testing.T) {
+	top := computer(t, map[string]string{"work/go.mod": "module demo\n", "work/main.go": "package main\nfunc main() {}\n"})
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Symlink(self, top+"/work/demo.test"); err != nil {
+		t.Fatal(err)
+	}
+	if viewOf(t, top, "program ./demo.test") == nil {
+		t.Error("native machines rebuild it")
+	}
+	_, err = checked(t, &Simulator{}, top, "program ./demo.test")
+	if err == nil || !strings.Contains(err.Error(), "is a Go test binary") {
+		t.Errorf("with WebAssembly, got %v, want an error about the test binary", err)
+	}
+}
+
 func TestWhatUnmodifiedProgramsSee(t *testing.T) {
 	for name, c := range map[string]struct {
 		files                 map[string]string

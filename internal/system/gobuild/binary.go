@@ -86,6 +86,17 @@ func (b *Binary) mainFile() string {
 	return ""
 }
 
+// isTest reports whether "go test -c" has built the binary. The build information does not tell,
+// because the tests of a main package have that of the program.
+func (b *Binary) isTest() bool {
+	table := b.lines()
+	if table == nil {
+		return false
+	}
+	file, _ := mainPosition(table)
+	return filepath.Base(file) == "_testmain.go"
+}
+
 // lines returns the table that has the file and line of all code, or nil.
 func (b *Binary) lines() *gosym.Table {
 	if runtime.GOOS == "wasip1" {
