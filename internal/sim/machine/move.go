@@ -76,6 +76,7 @@ func (w *World) Publish(path string, content []byte) {
 		if n := m.Disk.find(m.Disk.root, path, true).node; n != nil {
 			m.Disk.WriteFile(path, content)
 			n.modified = max(n.modified+1, m.WallClock())
+			n.changed = n.modified
 		}
 	}
 }

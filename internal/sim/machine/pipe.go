@@ -27,7 +27,7 @@ type pipeState struct {
 // Pipe opens a pipe, and returns its ends for reading and for writing.
 func (p *Process) Pipe() (r, w int32) {
 	n := p.Machine.Disk.newInode(pipe, 0o600)
-	n.modified = p.Machine.WallClock()
+	n.fileTimes = createdAt(p.Machine.WallClock())
 	return p.openFile(&File{inode: n, Flags: Read}), p.openFile(&File{inode: n, Flags: Write})
 }
 
@@ -113,6 +113,10 @@ func (p *Process) writePipe(f *File, b []byte) (int, Errno) {
 		}
 	}
 	f.piped = append(f.piped, b[:n]...)
+	if n > 0 && f.links > 0 { // only a named pipe updates its times
+		now := p.Machine.WallClock()
+		f.modified, f.changed = now, now
+	}
 	f.edges.Arrivals++
 	p.WakeHolders(f)
 	return n, 0

@@ -129,7 +129,7 @@ func TestRealFilesAreReadOnly(t *testing.T) {
 		"truncate": open("/opt/app/lib/public", Read|Truncate),
 		"create":   open("/opt/app/new", Write|Create),
 		"mkdir":    v.Mkdir(fromRoot("/opt/app/new"), 0o755),
-		"chmod":    public.Chmod(0),
+		"chmod":    v.Chmod(public, 0),
 		"link":     v.Link(public, fromRoot("/tmp/linked")),
 		"remove":   v.Remove(fromRoot("/opt/app"), true),
 		"rename":   v.Rename(fromRoot("/opt/app"), fromRoot("/tmp/moved"), Replace),

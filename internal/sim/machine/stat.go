@@ -10,7 +10,14 @@ type Stat struct {
 	Size               int64
 	Sectors            int64 // st_blocks
 	Accessed, Modified int64 // in nanoseconds since 1970; as with noatime, reading changes neither
+	Changed            int64 // st_ctime: the latest change of its content, attributes or names
 }
+
+// fileTimes are the atime, mtime and ctime of an inode; see Stat.
+type fileTimes struct{ accessed, modified, changed int64 }
+
+// createdAt returns the times of a new inode.
+func createdAt(now int64) fileTimes { return fileTimes{now, now, now} }
 
 // Owner is the ID of the only user, and of that user's group.
 const Owner = 1
@@ -29,7 +36,8 @@ const (
 func (n *inode) Stat() Stat {
 	s := Stat{
 		Inode: n.number, Type: TypeDevice, Mode: n.mode, Links: uint64(n.links), User: n.user, Group: n.group,
-		Size: n.data.size, Sectors: n.data.blocks.count() * blockSize / sectorSize, Accessed: n.accessed, Modified: n.modified,
+		Size: n.data.size, Sectors: n.data.blocks.count() * blockSize / sectorSize,
+		Accessed: n.accessed, Modified: n.modified, Changed: n.changed,
 	}
 	switch n.kind {
 	case directory:
@@ -58,16 +66,30 @@ func (n *inode) Stat() Stat {
 	return s
 }
 
-// touch sets the modification time of a file or directory that is about to change. It fails on a
-// read-only disk.
-func (p *Process) touch(n *inode) Errno { return n.SetTimes(n.accessed, p.Machine.WallClock()) }
-
-// SetTimes sets Stat.Accessed and Stat.Modified.
-func (n *inode) SetTimes(accessed, modified int64) Errno {
+// changeInode sets the ctime of an inode that is about to change. It fails on a read-only disk.
+func (p *Process) changeInode(n *inode) Errno {
 	errno := n.faultErrno(ReadOnly)
 	if errno == 0 {
-		n.accessed, n.modified = accessed, modified
+		n.changed = p.Machine.WallClock()
 		n.noteChange()
+	}
+	return errno
+}
+
+// touch is changeInode for a change of content, which also sets the mtime.
+func (p *Process) touch(n *inode) Errno {
+	errno := p.changeInode(n)
+	if errno == 0 {
+		n.modified = n.changed
+	}
+	return errno
+}
+
+// SetTimes sets Stat.Accessed and Stat.Modified.
+func (p *Process) SetTimes(f *File, accessed, modified int64) Errno {
+	errno := p.changeInode(f.inode)
+	if errno == 0 {
+		f.accessed, f.modified = accessed, modified
 	}
 	return errno
 }
@@ -76,21 +98,19 @@ func (n *inode) SetTimes(accessed, modified int64) Errno {
 const modeBits = 0o7777
 
 // Chmod sets the permissions.
-func (n *inode) Chmod(mode uint64) Errno {
-	errno := n.faultErrno(ReadOnly)
+func (p *Process) Chmod(f *File, mode uint64) Errno {
+	errno := p.changeInode(f.inode)
 	if errno == 0 {
-		n.mode = mode & modeBits
-		n.noteChange()
+		f.mode = mode & modeBits
 	}
 	return errno
 }
 
 // Chown sets the user and the group. Like root, a program may choose any.
-func (n *inode) Chown(user, group uint32) Errno {
-	errno := n.faultErrno(ReadOnly)
+func (p *Process) Chown(f *File, user, group uint32) Errno {
+	errno := p.changeInode(f.inode)
 	if errno == 0 {
-		n.user, n.group = user, group
-		n.noteChange()
+		f.user, f.group = user, group
 	}
 	return errno
 }

@@ -107,7 +107,7 @@ Those of a successful start appear only in the report, and with -v.
 These differences are general:
 
 - Permissions are not enforced, and there are no pseudo-terminals.
-- A file has no birth time, and its ctime is its mtime. Neither a read nor a write through a mapping changes its times.
+- A file has no birth time. Neither a read nor a write through a mapping changes its times.
 - Loopback takes 10 µs, and TCP has no TIME_WAIT. A former listener can connect, and a former client can listen.
 - Process IDs are never reused.
 - A thread that [counts in a loop](../simulation.md#unmodified-programs) is never preempted.

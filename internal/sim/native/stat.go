@@ -57,11 +57,10 @@ var noAttributes = Optional(unix.EOPNOTSUPP)
 func inodeNumber(s machine.Stat) uint64 { return s.Inode + 1 }
 
 func linuxStat(s machine.Stat) unix.Stat_t {
-	modified := unix.NsecToTimespec(s.Modified)
 	return unix.Stat_t{
 		Ino: inodeNumber(s), Nlink: s.Links, Mode: uint32(s.Type | s.Mode), Uid: s.User, Gid: s.Group,
 		Rdev: s.Device, Size: s.Size, Blksize: machine.PageSize, Blocks: s.Sectors,
-		Atim: unix.NsecToTimespec(s.Accessed), Mtim: modified, Ctim: modified,
+		Atim: unix.NsecToTimespec(s.Accessed), Mtim: unix.NsecToTimespec(s.Modified), Ctim: unix.NsecToTimespec(s.Changed),
 	}
 }
 
@@ -146,14 +145,14 @@ func (p *Process) fchmod(a Args) int64 {
 	if p.isSocket(fd) {
 		return p.Ignores("a socket")
 	}
-	return p.finishSetAttributes(p.file(fd), p.file(fd).Chmod(mode))
+	return p.finishSetAttributes(p.file(fd), p.Chmod(p.file(fd), mode))
 }
 
 func (p *Process) fchmodat(a Args) int64 {
 	dir, name, mode, flags := a[0], a[1], a[2], a[3]
 	f := p.lookupFile(dir, name, flags)
 	Require(f.Stat().Type != machine.TypeSymlink, unix.EOPNOTSUPP)
-	return p.finishSetAttributes(f, f.Chmod(mode))
+	return p.finishSetAttributes(f, p.Chmod(f, mode))
 }
 
 func (p *Process) fchown(a Args) int64 {
@@ -177,7 +176,7 @@ func (p *Process) chown(f *machine.File, user, group uint32) int64 {
 	if group == unchanged {
 		group = f.Stat().Group
 	}
-	return p.finishSetAttributes(f, f.Chown(user, group))
+	return p.finishSetAttributes(f, p.Chown(f, user, group))
 }
 
 func (p *Process) utimensat(a Args) int64 {
@@ -207,8 +206,11 @@ func setTimes[T any](p *Process, f *machine.File, at uint64, convert func(T) uni
 		given := Load[[2]T](p, at)
 		times = [2]unix.Timespec{convert(given[0]), convert(given[1])}
 	}
+	if times[0].Nsec == unix.UTIME_OMIT && times[1].Nsec == unix.UTIME_OMIT {
+		return 0 // not even the ctime changes
+	}
 	old := f.Stat()
-	return p.finishSetAttributes(f, f.SetTimes(p.newTime(old.Accessed, times[0]), p.newTime(old.Modified, times[1])))
+	return p.finishSetAttributes(f, p.SetTimes(f, p.newTime(old.Accessed, times[0]), p.newTime(old.Modified, times[1])))
 }
 
 // newTime returns a time of a file after utimensat.

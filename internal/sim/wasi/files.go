@@ -182,7 +182,7 @@ func (p *instance) stat(f *machine.File, out uint64) uint64 {
 	s := f.Stat()
 	accessed, modified, owner := uint64(s.Accessed), uint64(s.Modified), uint64(s.User)|uint64(s.Group)<<32
 	const device = 0
-	changed := modified
+	changed := uint64(s.Changed)
 	return p.put(out, device, s.Inode, fileTypes[s.Type], s.Links, uint64(s.Size), accessed, modified, changed,
 		s.Type|s.Mode, owner, uint64(s.Sectors))
 }

@@ -92,7 +92,7 @@ func (p *instance) pathFilestatGet(f *machine.File, arg []uint64) uint64 {
 }
 
 // pathFilestatSetTimes ignores its flags, because Go always gives both times.
-func (*instance) pathFilestatSetTimes(f *machine.File, arg []uint64) uint64 {
+func (p *instance) pathFilestatSetTimes(f *machine.File, arg []uint64) uint64 {
 	accessed, modified := int64(arg[4]), int64(arg[5])
-	return errnos[f.SetTimes(accessed, modified)]
+	return errnos[p.SetTimes(f, accessed, modified)]
 }

@@ -69,14 +69,14 @@ func (p *instance) fileSystem(f *machine.File, out uint64) uint64 {
 		machine.PageSize, machine.PageSize, machine.MaxNameLength, fs.Flags)
 }
 
-func (*instance) chmod(f *machine.File, arg []uint64) uint64 {
+func (p *instance) chmod(f *machine.File, arg []uint64) uint64 {
 	mode := arg[4] // onPath has used the first four
-	return errnos[f.Chmod(mode)]
+	return errnos[p.Chmod(f, mode)]
 }
 
-func (*instance) fchmod(f *machine.File, arg []uint64) uint64 {
+func (p *instance) fchmod(f *machine.File, arg []uint64) uint64 {
 	mode := arg[1]
-	return errnos[f.Chmod(mode)]
+	return errnos[p.Chmod(f, mode)]
 }
 
 func (p *instance) lock(f *machine.File, arg []uint64) uint64 {

@@ -18,6 +18,7 @@ int main(void) {
 	SHOW(set(udp, SOL_IP, IP_FREEBIND, 7)), SHOW(set(udp, SOL_IP, IP_RECVERR, 1)), SHOW(bind(udp, (void *)&local, sizeof local));
 	SHOW(recv(udp, got, 1, MSG_ERRQUEUE));
 	SHOW(set(tcp, SOL_TCP, TCP_MAXSEG, 1220)), SHOW(set(tcp, SOL_TCP, TCP_MAXSEG, -1)), SHOW(set(tcp, SOL_TCP, TCP_NOTSENT_LOWAT, 4096));
+	SHOW(set(tcp, SOL_SOCKET, SO_OOBINLINE, 7)), SHOW(set(tcp, SOL_SOCKET, SO_OOBINLINE, 0));
 	SHOW(set(tcp, SOL_IP, IP_BIND_ADDRESS_NO_PORT, 1)), SHOW(getsockopt(tcp, SOL_IP, IP_OPTIONS, got, &size)), SHOW(size);
 
 	// The second connection finds the backlog full, so its handshake takes a while.
