@@ -11,19 +11,20 @@ import (
 // just before the deadline is not missed.
 func Backoff(ctx context.Context, usual, calm time.Duration) time.Duration {
 	pause := calm / backoffDivisor
-	if end, ok := ctx.Deadline(); ok {
+	if end, ok := Deadline(ctx); ok {
 		pause = min(pause, time.Until(end)/10)
 	}
 	return max(usual, pause)
 }
 
-// Slowed is like Backoff, but with only two intervals: usual at first, and slow once nothing has
-// changed for the duration slow. If slow is 0, the interval is always usual.
+// Slowed is like Backoff, but slows down sooner. Once nothing has changed for the duration slow, or
+// for 5 s, the interval doubles with each poll, up to slow. If slow is 0, it is always usual.
 func Slowed(ctx context.Context, usual, slow, calm time.Duration) time.Duration {
-	if calm < slow {
+	const alert = 5 * time.Second // one change often leads to others
+	if calm < min(slow, alert) {
 		return usual
 	}
-	return Backoff(ctx, usual, backoffDivisor*slow)
+	return Backoff(ctx, usual, backoffDivisor*min(calm, slow))
 }
 
 const backoffDivisor = 50

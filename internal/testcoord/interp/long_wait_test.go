@@ -29,7 +29,7 @@ func runWait(t *testing.T, lines, wait string) (r *result, asked int) {
 	return r, state.asked
 }
 
-func paced(wait string) string { return strings.Replace(wait, "5m", "5m every 6s", 1) }
+func paced(wait string) string { return strings.Replace(wait, "5m", "5m every 5s", 1) }
 
 func TestPaceOfWaits(t *testing.T) {
 	t.Parallel()
@@ -37,7 +37,7 @@ func TestPaceOfWaits(t *testing.T) {
 		if r, _ := runWait(t, "all become leader 121s\nall become x 121.25s\nWAIT", wait); !r.OK() {
 			t.Errorf("%s has missed a brief state", wait)
 		}
-		// These are 60 questions in the first 6 s, 40 in the next four minutes, and about 50 near the end.
+		// These are 50 questions in the first 5 s, 50 in the next four minutes, and about 50 near the end.
 		if r, asked := runWait(t, "WAIT", paced(wait)); r.OK() || asked < 130 || asked > 180 {
 			t.Errorf("%s: passed %t after %d questions, want a failure after about 150", wait, r.OK(), asked)
 		}
@@ -54,7 +54,7 @@ func TestWhatLongWaitsSee(t *testing.T) {
 	const briefly = "all become leader 201s\nall become x 201.25s\n"
 	for name, lines := range map[string]string{
 		"a state at the very end":      "all become leader 299.85s\nWAIT",
-		"a brief state after a change": "all become y 195.2s\n" + briefly + "WAIT",
+		"a brief state after a change": "all become y 196.2s\n" + briefly + "WAIT",
 		"one slow client":              "alice become leader\nalice dawdle 3s\nbob become leader 299.5s\nWAIT",
 		"a slow client":                "all dawdle 1s\nall become leader 297.5s\nWAIT",
 	} {
@@ -79,8 +79,8 @@ func TestLongWaitsAreLateByOnePause(t *testing.T) {
 	t.Parallel()
 	for _, wait := range longWaits {
 		r, _ := runWait(t, "all become leader 200s\nWAIT", paced(wait))
-		if took := r.Steps[1].Duration; !r.OK() || took > 206*time.Second+100*time.Millisecond {
-			t.Errorf("%s: passed %t after %s, want a pass within 206.1s", wait, r.OK(), took)
+		if took := r.Steps[1].Duration; !r.OK() || took > 205*time.Second+100*time.Millisecond {
+			t.Errorf("%s: passed %t after %s, want a pass within 205.1s", wait, r.OK(), took)
 		}
 	}
 }

@@ -12,8 +12,8 @@ import (
 )
 
 // pollBackoff slows down polling while nothing happens. A waiting step normally polls every
-// samplePause. If its line says "every D", it polls only once per D after a quiet time of D, in
-// which there was no step, fault, application event or changed answer. It is safe for concurrent
+// samplePause. If its line says "every D", the pause grows to D during a quiet time, in
+// which there is no step, fault, application event or changed answer. It is safe for concurrent
 // use.
 type pollBackoff struct {
 	mu    sync.Mutex
