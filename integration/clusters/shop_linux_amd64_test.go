@@ -15,7 +15,7 @@ func TestShop(t *testing.T) {
 	search := "explore --fast --jobs 1 --until-failure --shrink 0 --seeds 1..60"
 	out := " --out " + t.TempDir() // only for suites with chaos
 	exits(t, peerlab, dir, search+out+" --set bug=update balances.lab", 1, `add-up is broken`)
-	exits(t, peerlab, dir, search+" --set bug=retry charges.lab", 1, `values were repeated`)
+	exits(t, peerlab, dir, search+" --set bug=retry charges.lab", 1, `invalid: \d+ of \d+ values were repeated`)
 	exits(t, peerlab, dir, search+out+" --set bug=pop jobs.lab", 1, `values were lost`)
-	exits(t, peerlab, dir, search+out+" --set bug=ack jobs.lab", 1, `values were repeated`)
+	exits(t, peerlab, dir, search+out+" --set bug=ack jobs.lab", 1, `invalid: \d+ of \d+ values were repeated`)
 }

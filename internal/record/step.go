@@ -60,6 +60,11 @@ type Step struct {
 	Seen bool `json:"seen,omitempty"`
 	// Figures has the counts of a workload for Maelstrom nodes, once that has a verdict.
 	Figures *Figures `json:"figures,omitempty"`
+	// Repeats has the counts of a set workload.
+	Repeats RepeatCounts `json:"repeats,omitzero"`
+	// MetKill is set for the command of a server if a timed kill, stop or freeze was due during it.
+	// It is false if all of them waited for the command to end.
+	MetKill *bool `json:"met_kill,omitempty"`
 	Explanation
 }
 

@@ -83,7 +83,7 @@ func (n RequestCounts) fewSucceeded() bool {
 // Untested returns the line that says what a passed run has not tested, or "". keptUnsynced is set
 // if killed peers may have kept data that they had not synced. withoutLoad is the result of
 // Run.FaultsWithoutLoad.
-func Untested(keptUnsynced bool, withoutLoad string, duringFaults RequestCounts, txns TransactionCounts) string {
+func Untested(keptUnsynced bool, withoutLoad string, kills KillsMet, duringFaults RequestCounts, txns TransactionCounts) string {
 	var parts []string
 	if keptUnsynced {
 		parts = append(parts, `power loss (killed peers kept their unsynced data; see "needs power-cuts")`)
@@ -91,6 +91,10 @@ func Untested(keptUnsynced bool, withoutLoad string, duringFaults RequestCounts,
 	if withoutLoad != "" {
 		const hint = `they ran one after the other; end the first of the two lines with "&"`
 		parts = append(parts, fmt.Sprintf("the workload during %q (%s)", withoutLoad, hint))
+	}
+	if command := kills.spared(); command != "" {
+		const hint = "they wait for commands at their peer; run the command at another peer"
+		parts = append(parts, fmt.Sprintf("kills, stops and freezes during %q (%s)", command, hint))
 	}
 	if n := duringFaults; n.fewSucceeded() {
 		parts = append(parts, fmt.Sprintf("progress during faults (only %d of %d requests succeeded)", n.OK, n.Requests))
@@ -110,5 +114,5 @@ func (r *Run) Untested() string {
 	if slices.ContainsFunc(r.Operations, func(o Operation) bool { return o.Workload != 0 }) { // saves time in large labs
 		duringFaults = RequestsDuring(r.InjectedFaults(), r.Operations)
 	}
-	return Untested(r.KeptUnsynced, r.FaultsWithoutLoad(), duringFaults, r.Transactions())
+	return Untested(r.KeptUnsynced, r.FaultsWithoutLoad(), r.KillsMet(), duringFaults, r.Transactions())
 }

@@ -36,6 +36,9 @@ func (f *exploreCommand) showTotals(found *explore.Findings) {
 	if found.Runs > 0 {
 		f.print([]string{totalsLine(found.Totals)})
 	}
+	if line := found.Totals.Repeats.Summary(); line != "" {
+		f.print([]string{line})
+	}
 	if line := startsLine(&f.explore, found); line != "" {
 		f.print([]string{line})
 	}

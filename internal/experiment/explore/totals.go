@@ -23,13 +23,17 @@ type Totals struct {
 	FaultsWithoutLoad string `json:"faults_without_load,omitempty"`
 	// Transactions counts those of transaction workloads.
 	Transactions record.TransactionCounts `json:"transactions,omitzero"`
+	// KillsMet says which commands have met a kill in some run.
+	KillsMet record.KillsMet `json:"met_kill,omitempty"`
+	// Repeats counts the values of set workloads.
+	Repeats record.RepeatCounts `json:"repeats,omitzero"`
 	// Warnings are in the order of their lines.
 	Warnings []WarningSum `json:"gaps"`
 }
 
 // Untested returns the line that says what the runs have not tested, or "".
 func (t *Totals) Untested() string {
-	return record.Untested(t.KeptUnsynced, t.FaultsWithoutLoad, t.DuringFaults, t.Transactions)
+	return record.Untested(t.KeptUnsynced, t.FaultsWithoutLoad, t.KillsMet, t.DuringFaults, t.Transactions)
 }
 
 // WarningSum summarizes all warnings with the same line or measure, kind and topic.
@@ -74,6 +78,7 @@ func totalsOf(r *record.Run, seed uint64, file string) Totals {
 		t.Operations[o.Decided().Outcome]++
 	}
 	t.Transactions = r.Transactions()
+	t.KillsMet, t.Repeats = r.KillsMet(), r.Repeats()
 	ofMeasures := map[string]bool{} // the steps that take or check a measure repeat these warnings
 	for _, m := range r.Measures {
 		for _, w := range m.Warnings {
@@ -116,6 +121,8 @@ func (t *Totals) add(other Totals) {
 	t.KeptUnsynced = t.KeptUnsynced || other.KeptUnsynced
 	t.FaultsWithoutLoad = max(t.FaultsWithoutLoad, other.FaultsWithoutLoad)
 	t.Transactions.Add(other.Transactions)
+	t.KillsMet = t.KillsMet.With(other.KillsMet)
+	t.Repeats.Add(other.Repeats)
 	for _, w := range other.Warnings {
 		t.addWarning(w)
 	}

@@ -56,6 +56,10 @@ type peerClaims struct {
 	// awaited counts, for each peer, the faults of chaos and "faults" blocks that hold it or wait
 	// for it.
 	awaited map[string]int
+	// wanted counts the faults that were due at each peer so far. taken counts those that have got
+	// their peer, and returned those that have released it.
+	wanted          map[string]int
+	taken, returned int
 }
 
 // bootstrapClaim stands for the bootstrap service in claims. No peer has this name.
@@ -64,7 +68,7 @@ const bootstrapClaim = "the bootstrap service"
 func newClaims() *peerClaims {
 	return &peerClaims{
 		stepUsers: map[string]int{}, waitingFaults: map[string]int{},
-		heldByFault: map[string]bool{}, awaited: map[string]int{},
+		heldByFault: map[string]bool{}, awaited: map[string]int{}, wanted: map[string]int{},
 	}
 }
 
@@ -131,6 +135,7 @@ func (c *peerClaims) release(names []string) {
 func (c *peerClaims) want(name string) (take func(context.Context) (release func(), err error), waits bool) {
 	c.update(func() {
 		c.waitingFaults[name]++
+		c.wanted[name]++
 		waits = c.stepUsers[name] > 0 || c.heldByFault[name] || c.waitingFaults[name] > 1
 	})
 	return func(ctx context.Context) (func(), error) {
@@ -140,10 +145,29 @@ func (c *peerClaims) want(name string) (take func(context.Context) (release func
 				return false
 			}
 			c.heldByFault[name] = true
+			c.taken++
 			return true
 		})
-		return func() { c.update(func() { delete(c.heldByFault, name) }) }, err
+		return func() { c.giveBack(name) }, err
 	}, waits
+}
+
+// giveBack ends the hold of a fault on a peer.
+func (c *peerClaims) giveBack(name string) {
+	c.update(func() {
+		delete(c.heldByFault, name)
+		c.returned++
+	})
+}
+
+// counts returns the fields of the same names. wanted is the sum for some peers.
+func (c *peerClaims) counts(names []string) (wanted, taken, returned int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, name := range names {
+		wanted += c.wanted[name]
+	}
+	return wanted, c.taken, c.returned
 }
 
 // reserve makes new steps wait for a peer that is restarting, until release is called. It does not

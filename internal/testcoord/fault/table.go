@@ -264,6 +264,17 @@ func (t *Table) UseAny(ctx context.Context, names []string, n int) (taken []stri
 	return t.claims.useAny(ctx, names, n)
 }
 
+// WatchKills watches the kills, stops and freezes of Play while a step uses some peers. The result
+// reports whether one was active at another peer since the call, and whether one has had to wait
+// for these peers.
+func (t *Table) WatchKills(names []string) func() (met, waited bool) {
+	wantedBefore, _, returnedBefore := t.claims.counts(names)
+	return func() (bool, bool) {
+		wanted, taken, _ := t.claims.counts(names)
+		return taken > returnedBefore, wanted > wantedBefore
+	}
+}
+
 // maxActiveFaults is the number of active played faults from which chaos adds no more network
 // faults. It stays well below the 256 network rules that a peer accepts.
 const maxActiveFaults = 50

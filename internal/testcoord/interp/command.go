@@ -12,7 +12,13 @@ import (
 )
 
 func (f *stepRunner) runCommand(ctx context.Context, c *suite.Command) error {
+	kills := f.coord.faults.WatchKills(f.names)
 	_, err := f.send(ctx, c)
+	// Only the command of a server could run at another peer. Faults between steps are not meant to
+	// meet commands.
+	if met, waited := kills(); (met || waited) && f.coord.opt.Servers && f.coord.between == nil {
+		f.rec.MetKill = &met
+	}
 	return err
 }
 

@@ -125,7 +125,7 @@ func (c *Coordinator) withWarnings(t measure.Measurement, lost uint64) []record.
 // awaitPendingReplies waits for the replies that measures still expect after the last step, as far
 // as the suite's timeout allows.
 func (c *Coordinator) awaitPendingReplies(ctx context.Context) {
-	if end, ok := ctx.Deadline(); ok {
+	if end, ok := sleep.Deadline(ctx); ok {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadline(ctx, end.Add(-time.Second))
 		defer cancel()

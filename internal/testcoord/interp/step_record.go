@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 
+	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -44,7 +45,7 @@ func (f *stepRunner) end(ctx context.Context, err error) bool {
 	}
 	s.Set(f.verdict) // copies its result, details and warnings
 	if s.Status == record.Failed {
-		if errors.Is(ctx.Err(), context.DeadlineExceeded) && s.Result != record.CheckViolated {
+		if sleep.TimedOut(ctx) && s.Result != record.CheckViolated {
 			s.FailureKind = timeLimit
 		}
 		s.Explanation = f.coord.explain(f.failure, f.failedPeers())
@@ -60,7 +61,7 @@ func (f *stepRunner) end(ctx context.Context, err error) bool {
 // statusOf returns the status of a step that has returned err, and the error to show for it. A step
 // counts as skipped if another one is to blame.
 func statusOf(ctx context.Context, err error) (record.Status, error) {
-	interrupted := errors.Is(ctx.Err(), context.Canceled)
+	interrupted := ctx.Err() != nil && !sleep.TimedOut(ctx)
 	_, jobFailed := errors.AsType[failedJobs](err)
 	switch {
 	case err == nil:

@@ -3,11 +3,11 @@ package interp
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
 
+	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -78,7 +78,7 @@ func (c *Coordinator) maxRuns() int64 { return int64(suite.MaxRuns * words.Scale
 
 // skipsRemaining reports whether to skip the next steps, because ctx has ended.
 func skipsRemaining(ctx context.Context, passed bool) bool {
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+	if sleep.TimedOut(ctx) {
 		return !passed // if all steps so far have passed, the next one must fail with the timeout
 	}
 	return ctx.Err() != nil

@@ -73,7 +73,7 @@ func (s *store) do(name string, args []string) any {
 }
 
 // runAtStore runs steps with a store. q may be nil.
-func runAtStore(t *testing.T, steps string, q quirk) (*fakeLab, *result) {
+func runAtStore(t *testing.T, steps string, q quirk, changes ...func(*testOptions)) (*fakeLab, *result) {
 	t.Helper()
 	s := newStore()
 	commands := func(peer string) *command.Table {
@@ -100,6 +100,9 @@ func runAtStore(t *testing.T, steps string, q quirk) (*fakeLab, *result) {
 	}
 	opt := testOptions{Commands: commands, RunOptions: RunOptions{Seed: 7}}
 	opt.Faults = &kernel{} // fake peers have no events about faults
+	for _, change := range changes {
+		change(&opt)
+	}
 	l, r, err := runSuite(t, storeHeader+steps, opt, nil)
 	if err != nil {
 		t.Fatal(err)

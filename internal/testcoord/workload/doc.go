@@ -4,7 +4,7 @@
 // of any kind, in the workloads Register and Set:
 //
 //	s, _ := workload.New(workload.Register)
-//	verdict, err := workload.RunCommands(ctx, lab, workload.Job{
+//	verdict, repeats, err := workload.RunCommands(ctx, lab, workload.Job{
 //		Settings: *s, Peers: []string{"alice", "bob"},
 //		Commands: workload.Commands{"read": "kv get k$KEY", "write": "kv set k$KEY $VALUE"},
 //	})

@@ -1,24 +1,80 @@
 package workload
 
 import (
+	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
 )
+
+// watchForRepeats reads again at the end of the recovery time, because a queue may redeliver a job
+// long after it first took effect. In real time, it does so only if the suite has set "recovery".
+// The wait does not count toward the suite's timeout. It returns passed, the verdict so far, unless
+// faults keep a strict suite from reading.
+func (w *commandSet) watchForRepeats(ctx context.Context, passed record.Verdict, loadEnd time.Duration) record.Verdict {
+	if len(w.repeatedValues()) > 0 {
+		return passed
+	}
+	if !w.Simulated && !w.fixedRecovery {
+		w.repeats.Watched = new(time.Duration)
+		return passed
+	}
+	defer sleep.PauseTimeout(ctx)()
+	w.awaitEndOfRecovery(ctx, loadEnd)
+	w.probing = true
+	var reads []*operation
+	w.retryAfterFaults(ctx, w.lab.Now(), func() bool {
+		reads = append(reads, w.readAtEachPeer(ctx)...)
+		return !nobodyAnswered(reads) && w.worthRetrying(reads) == nil
+	})
+	const what = "the read for late repeats"
+	w.warnOfSilentPeers(reads, what)
+	const excused = "no peer answered %s; end all faults before the workload ends"
+	switch {
+	case !nobodyAnswered(reads):
+		w.repeats.Watched = new(w.Recovery)
+	case len(w.unexcusedSilences(reads)) > 0: // the warning names them
+	case w.Strict:
+		return w.excusedVerdict(excused, what)
+	default:
+		w.addWarning(record.Silent, w.Peers, excused, what)
+	}
+	return passed
+}
+
+// awaitEndOfRecovery waits until the recovery time has passed since the end of the load, and since
+// a fault last began or ended.
+func (w *commandSet) awaitEndOfRecovery(ctx context.Context, loadEnd time.Duration) {
+	defer w.lab.Calm(ctx)()
+	for {
+		w.awaitRepairs(ctx)
+		left := max(loadEnd, lastChange(w.faults())) + w.Recovery - w.lab.Now()
+		if left <= 0 || sleep.For(ctx, left) != nil {
+			return
+		}
+	}
+}
+
+func (w *commandSet) repeatedValues() []trackedValue {
+	return slices.DeleteFunc(slices.Clone(w.values.all), func(v trackedValue) bool { return v.repeated == nil })
+}
 
 // checkRepeats completes a verdict with the values that some read returned more than once, although
 // each was added only once. They fail only with "duplicates none", because a system may promise
 // at-least-once delivery, or print each value both as a key and as its content.
 func (w *commandSet) checkRepeats(found record.Verdict) record.Verdict {
-	repeated := slices.DeleteFunc(slices.Clone(w.values.all), func(v trackedValue) bool { return v.repeated == nil })
-	if len(repeated) == 0 {
+	repeated := w.repeatedValues()
+	w.repeats.Values, w.repeats.Repeated = len(w.values.all), len(repeated)
+	summary := w.repeats.Summary()
+	if summary == "" {
 		return found
 	}
-	summary := fmt.Sprintf("%d of %d values were repeated", len(repeated), len(w.values.all))
 	switch {
-	case found.Result == record.CheckViolated:
+	case len(repeated) == 0, found.Result == record.CheckViolated:
 		w.remarks = append(w.remarks, summary)
 	case w.Duplicates == "none":
 		v := repeated[0]
