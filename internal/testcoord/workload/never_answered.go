@@ -35,7 +35,8 @@ func (h *history) warnOfNodesThatNeverAnswer() {
 	}
 }
 
-// anyOutsideFaults reports whether one of the requests overlapped no fault.
+// anyOutsideFaults reports whether one of the requests overlapped no severe fault.
 func (h *history) anyOutsideFaults(requests []record.Operation) bool {
-	return record.RequestsDuring(h.lab.Record().InjectedFaults(), requests).Requests < len(requests)
+	severe := slices.DeleteFunc(h.lab.Record().InjectedFaults(), func(f fault) bool { return !f.Severe() })
+	return record.RequestsDuring(severe, requests).Requests < len(requests)
 }
