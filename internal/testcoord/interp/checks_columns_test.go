@@ -105,7 +105,7 @@ var marked = regexp.MustCompile(`\[(.+?)\]`)
 
 // title returns the line of a check as the table has it.
 func (c check) title() string {
-	return strings.ReplaceAll(marked.ReplaceAllString(c.line, "$1"), "#", "")
+	return pick(c.client == "", "", "client / ") + strings.ReplaceAll(marked.ReplaceAllString(c.line, "$1"), "#", "")
 }
 
 // playOf returns the play of a cell. It uses a variable for each marked word that may be one. If none may, it uses
@@ -124,7 +124,11 @@ func playOf(c check, s scenario) *play {
 // newPlay returns a play in which the marked words with some indexes are variables.
 func newPlay(c check, s scenario, variables []int) *play {
 	p := &play{check: c, scenario: s, cues: map[string]func(*stage){}}
-	p.add("peers alice bob carol", "group trio = alice bob carol", pick(s.strict, "strict", ""), c.header)
+	peers := "peers alice bob carol" + pick(c.client == "", "", " "+idleServer)
+	p.add(peers, "group trio = alice bob carol", pick(s.strict, "strict", ""), c.header)
+	if c.client != "" {
+		p.add("program server", "command unused = true", "for trio", "client driver "+c.client, "end")
+	}
 	i := -1
 	p.line = marked.ReplaceAllStringFunc(c.line, func(word string) string {
 		i++

@@ -25,6 +25,8 @@ type check struct {
 	span         span
 	// header is the line of the header that the check needs, if any.
 	header string
+	// client makes the trio clients, which answer the requests of this workload for nodes.
+	client string
 }
 
 // span is the time that a check is about.
@@ -255,7 +257,7 @@ func invariantChecks() []check {
 	}
 }
 
-// workloadChecks returns all workloads. A new one for nodes needs its requests in nodeMemory.
+// workloadChecks returns all workloads, without and with clients. A new one for nodes needs its requests in nodeMemory.
 func workloadChecks() []check {
 	load := func(name, rest, form, program string) check {
 		return check{
@@ -263,15 +265,24 @@ func workloadChecks() []check {
 			right: "yyy", wrong: "yyn", span: aSecond,
 		}
 	}
+	atClients := func(name, rest, requests string) check {
+		c := load(name, rest, "client FILE [ARGUMENTS]", "")
+		c.client = requests
+		return c
+	}
 	const rest = "rate [60] recovery 1s for 1s"
 	all := []check{
 		load(workload.Register, "read [get] write [put] at [trio] "+rest,
 			`workload register read "COMMAND" write "COMMAND" [cas "COMMAND"] [at WHO] [for D]`, ""),
 		load(workload.Set, "add [add] read [list] at [trio] "+rest, `workload set add "COMMAND" read "COMMAND" [at WHO] [for D]`, ""),
+		atClients(workload.Register, rest, "lin-kv"),
+		atClients(workload.Set, rest, "g-set"),
 	}
 	for _, name := range workload.Names() {
 		settings := pick(name == "lin-kv", "concurrency 2n rate [300] recovery 1s for 1s", rest) // few cas succeed
 		all = append(all, load(name, settings, "workload NAME [SETTING VALUE]… [for D]", "program node "+name))
+		// Requests to clients come in bursts, so it takes more of them to see all three serve in turns.
+		all = append(all, atClients(name, strings.Replace(settings, "[60]", "[200]", 1), name))
 	}
 	return all
 }

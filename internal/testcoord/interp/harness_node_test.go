@@ -16,8 +16,12 @@ import (
 // object is a JSON object.
 type object = map[string]any
 
-// Exec runs the actor as a node for the workload in its first argument.
+// Exec runs the actor as a node or client for the workload in its first argument.
 func (a *actor) Exec(_ context.Context, c crew.Command) (crew.Process, error) {
+	if a.name == idleServer {
+		context.AfterFunc(a.life, func() { close(a.done) })
+		return a, nil
+	}
 	in, stdin := io.Pipe()
 	out := json.NewEncoder(c.Connect(stdin))
 	context.AfterFunc(a.life, func() { _ = in.Close() })

@@ -73,12 +73,15 @@ func (s *actorState) step() int {
 
 var trio = []string{"alice", "bob", "carol"}
 
+// idleServer is the fourth peer of a suite in which the trio are clients. They never talk to it.
+const idleServer = "db"
+
 // runOnStage runs a suite for the trio. It calls cue at the beginning of each section. It needs a synctest
 // bubble.
 func runOnStage(ctx context.Context, s *suite.Suite, cue func(s *stage, title string)) (*record.Run, error) {
 	st := &stage{actors: map[string]*actor{}, store: newStore(), memory: newNodeMemory()}
 	st.roster.sizes = make(chan int, 2) // one for each round
-	for _, name := range trio {
+	for _, name := range append([]string{idleServer}, trio...) {
 		a := &actor{name: name, stage: st, log: event.New(name, event.Keep), done: make(chan struct{})}
 		a.life, a.die = context.WithCancel(ctx)
 		st.actors[name] = a
@@ -92,9 +95,10 @@ func runOnStage(ctx context.Context, s *suite.Suite, cue func(s *stage, title st
 		Book: book, Program: st, Bootstrap: &st.roster, StepTimeout: 2 * time.Second,
 		Machine: func(name string) crew.Machine { return st.actors[name] },
 	}}
-	if s.Program.Kind == program.Node {
+	if s.Program.Kind == program.Node || s.Program.HasClients() {
 		nodes := program.New(s.Program, &program.Run{
-			Peers: s.Peers, Machine: opt.Machine, Seed: opt.Seed, Book: book, Now: func() time.Duration { return st.Now() },
+			BlameClient: func(name, line string, mistake error) { st.BlameClient(name, line, mistake) },
+			Peers:       s.Peers, Machine: opt.Machine, Seed: opt.Seed, Book: book, Now: func() time.Duration { return st.Now() },
 		})
 		defer nodes.Close()
 		opt.Program, opt.Wire, opt.KeepEvents = nodes, nodes.Wire(), 1
