@@ -76,6 +76,13 @@ var inReleasedFiles = map[string]struct {
 			"unmodified/run": "ERROR nothing is synced", "unmodified/disk": "damaged 5 bytes",
 		},
 	},
+	"10eec016": {
+		revision: 1,
+		pages: map[string]string{
+			".": "member info nobody", "clients/run": "values were repeated",
+			"clients/power": "power loss at", "clients/txn": "write cycle",
+		},
+	},
 }
 
 func bobAt(addr string) []peer.RememberedMember {

@@ -31,6 +31,11 @@ func TestReleasedResultsKeepTheirFields(t *testing.T) {
 		"unmodified/run/run.json":  reflect.TypeFor[record.Run](),
 		"unmodified/disk/run.json": reflect.TypeFor[record.Run](),
 		"unmodified/search.json":   reflect.TypeFor[searchResult](),
+		"clients/run/run.json":     reflect.TypeFor[record.Run](),
+		"clients/power/run.json":   reflect.TypeFor[record.Run](),
+		"clients/txn/run.json":     reflect.TypeFor[record.Run](),
+		"clients/search.json":      reflect.TypeFor[searchResult](),
+		"clients/txn.json":         reflect.TypeFor[searchResult](),
 	} {
 		for _, commit := range released.With(file) {
 			result := reflect.New(resultType).Interface()
