@@ -22,6 +22,7 @@ func TestCopiesOfSmallSuites(t *testing.T) {
 	testCopies(t, []copiedSuite{
 		{"machine", "sh", "testdata/copies/machine.lab", ""},
 		{"node", "node", "testdata/copies/node.lab", ""},
+		{"dns", "getent timeout", "testdata/copies/dns.lab", ""},
 		{"hangups", "redis-server /usr/bin/python3", "../../examples/shop/charges.lab", ""},
 	})
 }

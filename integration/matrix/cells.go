@@ -237,6 +237,24 @@ var trials = []trial{
 		lab heal
 		alice call socket-dial-bob
 		alice call socket-ask`},
+	{suite.CanFailDNS, "", `bob call socket-listen
+		alice call socket-dial-bob
+		lab dns fail alice -> bob
+		lab sleep 6s # Go caches addresses
+		alice call socket-ask
+		! alice call socket-dial-bob
+		lab heal
+		alice call socket-dial-bob`},
+	{suite.CanSplitTCP, "", `bob call socket-listen
+		alice call socket-dial-bob
+		alice call socket-echo
+		lab truncate 100% bob -> alice
+		! alice call socket-echo
+		alice call socket-ended
+		lab heal
+		alice call socket-dial-bob
+		lab fragment 100%
+		! alice call socket-echo`},
 	{suite.CanMove, "", `MOVES
 		lab kill alice
 		lab move bob to alice

@@ -36,6 +36,8 @@ var faults = []fault{
 	{kind: chaos.Reorder, line: "reorder 1% @ <-> *", effect: mild},
 	{kind: chaos.Bandwidth, line: "bandwidth 10MB/s @ <-> *", effect: mild},
 	{kind: chaos.Hangup, line: "hangup 1% @ <-> *", effect: mild},
+	{kind: chaos.Fragment, line: "fragment 100% @ <-> *", effect: mild},
+	{kind: chaos.Truncate, line: "truncate 1% @ <-> *", effect: mild},
 	{kind: chaos.Slow, line: "disk @ slow 1ms", effect: mild},
 	{kind: chaos.Clock, line: "clock @ +1ms", effect: mild},
 
@@ -56,6 +58,7 @@ var faults = []fault{
 
 	{kind: chaos.Partition, line: "partition @ | *", effect: isolates},
 	{kind: chaos.Unreachable, line: "unreachable @ | *", effect: isolates},
+	{kind: chaos.DNS, line: "dns fail @ <-> *", effect: isolates},
 }
 
 // addition is a part of a suite that must not change its verdict.

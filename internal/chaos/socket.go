@@ -8,7 +8,9 @@ import "peerlab.example/peerlab/internal/network"
 func (k Kind) splits() bool { return network.FaultKind(k).Blocks() }
 
 // NeedsTwoPeers reports whether random faults of this kind are always between peers.
-func (k Kind) NeedsTwoPeers() bool { return k.Parts()[0].splits() || k == Reset || k == Hangup }
+func (k Kind) NeedsTwoPeers() bool {
+	return k.Parts()[0].splits() || k == Reset || network.FaultKind(k).NeedsSimulation()
+}
 
 // reset turns f into the reset of a TCP connection between f.Peers and any other peer.
 func reset(f Fault) Fault {

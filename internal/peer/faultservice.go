@@ -28,8 +28,8 @@ func (s faultService) SetFault(_ context.Context, req *faultv1.SetFaultRequest) 
 	if req.GetRule() == nil {
 		rule, err = network.ParseFault(req.GetText())
 	}
-	if rule.Kind == network.Hangup {
-		err = errors.New(`a peer cannot inject a hangup; use "lab hangup" in a suite on simulated machines`)
+	if rule.Kind.NeedsSimulation() {
+		err = fmt.Errorf(`a peer cannot inject a %s fault; use "lab %[1]s" in a suite on simulated machines`, rule.Kind)
 	}
 	if err == nil {
 		rule, err = s.faults.Set(rule)

@@ -38,6 +38,9 @@ var severities = map[string]func(Episode) severity{
 	string(network.Unreachable): atAnySize(blocking),
 	string(network.Loss):        byPercentLost,
 	string(network.Hangup):      byPercentLost,
+	string(network.Truncate):    byPercentLost,
+	string(network.DNS):         atAnySize(blocking),
+	string(network.Fragment):    atAnySize(mild),
 	string(network.Duplicate):   atAnySize(mild),
 	string(network.Reorder):     atAnySize(mild),
 	string(network.Latency): func(e Episode) severity {

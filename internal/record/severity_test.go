@@ -30,6 +30,7 @@ func TestSeverityDependsOnSize(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]severity{
 		"hangup 9%": mild, "hangup 99%": hindering, "hangup 100%": blocking,
+		"truncate 9%": mild, "truncate 10%": hindering, "fragment 100%": mild, "dns fail": blocking,
 		"disk p slow 249ms": mild, "disk p slow 1m0s": blocking, "disk p failing": blocking,
 		"clock p +249ms": mild, "clock p -250ms": refusing,
 		"kill p": hindering,

@@ -7,10 +7,7 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// hostsFile has the names of all machines.
-const hostsFile = "/etc/hosts"
-
-// listHosts sets the content of hostsFile for new disks.
+// listHosts sets the content of machine.HostsFile for new disks.
 func (l *simulatedLab) listHosts(address func(peer string) netip.Addr) {
 	l.hosts = fmt.Appendf(nil, "127.0.0.1 localhost\n%s coordinator\n%s bootstrap\n", coordinatorIP, bootstrapIP)
 	for _, name := range l.peers {
@@ -18,9 +15,9 @@ func (l *simulatedLab) listHosts(address func(peer string) netip.Addr) {
 	}
 }
 
-// move gives the machine of a peer a new IP address, and updates hostsFile on all machines.
+// move gives the machine of a peer a new IP address, and updates machine.HostsFile on all machines.
 func (l *simulatedLab) move(w *machine.World, name string, to netip.Addr) {
 	l.machine(w, name).Move(to)
 	l.listHosts(func(peer string) netip.Addr { return w.Address(l.ip(peer)) })
-	w.Publish(hostsFile, l.hosts)
+	w.Publish(machine.HostsFile, l.hosts)
 }

@@ -29,11 +29,11 @@ func (l *simulatedLab) connected(w *machine.World) (names []string) {
 	return names
 }
 
-// lostReply answers sim.LostReply.
-func lostReply(w *machine.World, text string) int32 {
+// faultHit answers sim.FaultHit.
+func faultHit(w *machine.World, text string) int32 {
 	var r network.Fault
 	_ = json.Unmarshal([]byte(text), &r) // comes from package inside
-	if w.HasLostReply(r) {
+	if w.HasHit(r) {
 		return 1
 	}
 	return 0

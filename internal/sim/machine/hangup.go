@@ -1,20 +1,12 @@
 package machine
 
-import (
-	"slices"
-
-	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/network/transit"
-)
+import "peerlab.example/peerlab/internal/network"
 
 // This file implements network.Hangup, which loses a reply and resets its connection.
 //
 // TCP has no messages, so a reply is a burst of data from the end that accepted the connection. It
 // ends when all that was written has arrived, or when the next request arrives. A fault gets one
 // chance for each reply. With one for each segment, a long reply would hardly ever pass.
-
-// HasLostReply reports whether a Hangup fault with this percentage and these links has lost a reply.
-func (w *World) HasLostReply(r network.Fault) bool { return w.lostReply[faultID(r)] }
 
 // losesReply decides whether a fault hits the n bytes of this end that are about to arrive. If so,
 // it records the loss.
@@ -34,11 +26,11 @@ func (s *Socket) losesReply(n int) bool {
 			continue
 		}
 		p := w.path(s.local.Addr(), s.remote.Addr(), s.channel())
-		if !slices.ContainsFunc(p.Faults, func(f transit.Fault) bool { return f.ID == r.ID }) {
+		if !hasFault(p, r.ID) {
 			continue
 		}
 		if w.transit.Chance(p.From, p.To, r.ID, r.Percent/100) {
-			w.lostReply[r.ID] = true
+			w.faultHit[r.ID] = true
 			w.traceDelivery(Delivery{What: Dropped, From: s.local, To: s.other.local, Fault: r.ID})
 			return true
 		}

@@ -28,7 +28,7 @@ func exchange(t *testing.T, seed uint64, rule string, size int) (lost bool) {
 	server.write(make([]byte, size))
 	l.Run(time.Minute)
 
-	lost = l.HasLostReply(l.faults[0])
+	lost = l.HasHit(l.faults[0])
 	var want Errno
 	if lost {
 		want, size = ECONNRESET, 0
@@ -37,7 +37,7 @@ func exchange(t *testing.T, seed uint64, rule string, size int) (lost bool) {
 		t.Errorf("%s: got the request %q, %d bytes back, and the errors %d and %d; want %d bytes and the error %d",
 			rule, server.in, len(client.in), client.Status(), server.Status(), size, want)
 	}
-	if before.HasLostReply(l.faults[0]) {
+	if before.HasHit(l.faults[0]) {
 		t.Errorf("%s: an earlier copy of the world has lost a reply", rule)
 	}
 	return lost

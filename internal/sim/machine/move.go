@@ -73,10 +73,20 @@ func (w *World) vacant(ip netip.Addr) bool {
 // see a new modification time.
 func (w *World) Publish(path string, content []byte) {
 	for _, m := range w.machines {
-		if n := m.Disk.find(m.Disk.root, path, true).node; n != nil {
-			m.Disk.WriteFile(path, content)
-			n.modified = max(n.modified+1, m.WallClock())
-			n.changed = n.modified
+		if m.Disk.find(m.Disk.root, path, true).node != nil {
+			m.replaceFile(path, content)
+			m.hideNames()
 		}
 	}
+}
+
+// replaceFile writes a file, and gives it a new modification time.
+func (m *Machine) replaceFile(path string, content []byte) {
+	m.Disk.WriteFile(path, content)
+	m.markReplaced(m.Disk.find(m.Disk.root, path, true).node)
+}
+
+func (m *Machine) markReplaced(n *inode) {
+	n.modified = max(n.modified+1, m.WallClock())
+	n.changed = n.modified
 }

@@ -44,7 +44,7 @@ func (f *stepRunner) runFault(ctx context.Context, a *suite.Fault) error {
 	}
 	if f.onLiveChange == nil {
 		f.coord.namedKinds.add(f.step, one.Rule)
-		f.coord.hangups.add(f.step.Text, one.Rule)
+		f.coord.watched.add(f.step.Text, one.Rule)
 	}
 	out, err := f.coord.faults.Begin(ctx, one, f.signalStarted)
 	if out.Reached != nil && f.onLiveChange == nil { // a person at a prompt sees for themselves

@@ -24,7 +24,7 @@ func (f *stepRunner) runFaultSource(ctx context.Context, s suite.Span, limits su
 		span.Gate = f.coord.between.Gate
 	}
 	played, err := f.coord.faults.Play(ctx, span, source)
-	f.coord.hangups.addPlayed(f.step, played.Faults)
+	f.coord.watched.addPlayed(f.step, played.Faults)
 	if n := len(played.Faults); n > 0 {
 		f.trace.Detail("%s, listed with -v", phrase.Counted(n, "fault"))
 		lines := phrase.Each(played.Faults, record.TimedFault.String)

@@ -26,7 +26,8 @@ type Sockets struct {
 	discard net.PacketConn // nobody reads it
 }
 
-// Call answers "listen", "ping-HOST", "ping-back", "dial-HOST", "ask", "ended", "discard" or "burst-HOST".
+// Call answers "listen", "ping-HOST", "ping-back", "dial-HOST", "ask", "echo", "ended",
+// "discard" or "burst-HOST".
 func (s *Sockets) Call(request string) (err error) {
 	switch verb, host, _ := strings.Cut(request, "-"); {
 	case verb == "listen":
@@ -51,6 +52,12 @@ func (s *Sockets) Call(request string) (err error) {
 		_ = s.conn.SetDeadline(time.Now().Add(patience))
 		_, err = s.conn.Read([]byte{0})
 		return must(err != nil && !os.IsTimeout(err), "the connection is open")
+	case verb == "echo": // it takes one read for the whole reply
+		message := make([]byte, 100)
+		_ = s.conn.SetDeadline(time.Now().Add(patience))
+		_, _ = s.conn.Write(message) // if this fails, so does the read
+		n, _ := s.conn.Read(message)
+		return must(n == len(message), "the reply is incomplete")
 	case verb == "ask":
 		_ = s.conn.SetDeadline(time.Now().Add(30 * patience))
 		if _, err = s.conn.Write([]byte{1}); err == nil {

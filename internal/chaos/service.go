@@ -1,0 +1,37 @@
+package chaos
+
+import (
+	"slices"
+
+	"peerlab.example/peerlab/internal/network"
+)
+
+// These kinds hit the calls between services. They are not part of Usual.
+const (
+	DNS      = Kind(network.DNS)
+	Fragment = Kind(network.Fragment)
+	Truncate = Kind(network.Truncate)
+)
+
+// OfServices reports whether k is DNS, Fragment or Truncate.
+func (k Kind) OfServices() bool { return k == DNS || k == Fragment || k == Truncate }
+
+// serviceFault picks the rule of such a fault, on the links between one peer and all others.
+func (g *Generator) serviceFault(f Fault, peer string) Fault {
+	r := network.Fault{Kind: network.FaultKind(f.Kind), Groups: [][]string{{peer}, {network.Others}}}
+	switch f.Kind {
+	case DNS:
+		r.Delay = pick(g, 0, network.DNSHang)
+	case Fragment:
+		r.Percent = pick(g, 20.0, 50, 100)
+	default:
+		// Some messages must pass, or no client would get beyond its login. One direction at a time
+		// keeps truncated requests from hiding the replies.
+		r.Percent, r.OneWay = float64(5*(1+g.random.IntN(10))), true
+		if inbound := pick(g, false, true); inbound {
+			slices.Reverse(r.Groups)
+		}
+	}
+	f.Rule = r
+	return f
+}
