@@ -49,7 +49,7 @@ func (g *Generator) diskFault(f Fault, peers []string) Fault {
 	case Corrupt:
 		f.For = 0
 	}
-	if g.Aimed || !slices.Contains(g.Kinds, Kill) || g.chance(diskWithoutKillChance) {
+	if !g.mayPlanKill(peers[0]) || g.chance(diskWithoutKillChance) {
 		return f
 	}
 	at := f.At + f.For + g.logUniform(time.Millisecond, 500*time.Millisecond)

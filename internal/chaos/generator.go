@@ -5,6 +5,8 @@ import (
 	"math"
 	"math/rand/v2"
 	"time"
+
+	"peerlab.example/peerlab/internal/network"
 )
 
 // Settings limit the random faults that a Generator picks. Most come from a "chaos" line of a
@@ -13,7 +15,11 @@ type Settings struct {
 	Kinds []Kind
 	// Named are those of the kinds that the suite has asked for by name.
 	Named []Kind
-	Peers []string
+	// Without are the kinds that the suite has left out.
+	Without []Kind
+	Peers   []string
+	// Cloud is set if the kinds come from that set; see cloud.go. Sends allows stalls before a send.
+	Cloud, Sends bool
 	// Length is how long the chaos lasts, or 0 if that is not known.
 	Length time.Duration
 	// Every is the mean time between faults, and Longest the length of the longest fault. Where they
@@ -34,6 +40,8 @@ type Settings struct {
 	// Took returns how long a peer needs to start or to shut down. If it is nil, no kill is aimed
 	// at these phases.
 	Took func(peer string, of Phase) time.Duration
+	// HadEffect reports whether any fault so far has reached a peer. It may be nil.
+	HadEffect func() bool
 }
 
 // fewFaults reports whether the run will have only a few faults, so that none should be wasted.
@@ -49,6 +57,7 @@ func (s *Settings) fewFaults() bool { return s.Real || s.Every > 0 }
 type Generator struct {
 	Settings
 	rapidStyle
+	cloudStyle
 	random *rand.Rand
 	kinds  []Kind // those of the settings, and those of Composed whose parts they include
 	// These three stay the same during a run, and differ between seeds.
@@ -57,6 +66,7 @@ type Generator struct {
 	rareAfter time.Duration // an event is rare if it has not happened for this long
 
 	burst, drawn int           // how many faults the burst gets, and how many it has
+	injected     int           // how many calls of Draw have returned a fault
 	scale        time.Duration // the upper bound for the pauses and lengths of this burst
 	faultsEndAt  time.Duration // when all faults so far are over
 	restDue      time.Duration // the next rest begins once the faults active at this time end
@@ -65,6 +75,10 @@ type Generator struct {
 	seen      map[Event]time.Duration // when each event has last happened
 	lastMoved string                  // the peer that has last left an address
 	lastActor string                  // the peer that has last done something rare, such as winning an election
+
+	// delays are active most of the time, so that other faults meet messages in flight.
+	delays      []network.Fault
+	delaysUntil time.Duration
 
 	planned []plannedKill // kills that belong to earlier faults, the earliest first
 }
@@ -75,7 +89,7 @@ func New(random *rand.Rand, s Settings) *Generator {
 	g.slow = !s.fewFaults() && !s.Aimed && g.longest() >= slowFrom && g.chance(slowFraction)
 	g.setWeights()
 	g.rareAfter = g.logUniform(500*time.Millisecond, 8*time.Second)
-	if !g.slow && g.mayBeRapid() && g.chance(rapidFraction) {
+	if !g.slow && !g.pickCloudStyle() && g.mayHaveStyle() && g.chance(rapidFraction) {
 		g.becomeRapid()
 	}
 	g.Worked(0) // sets when the first rest is due
@@ -115,6 +129,9 @@ func (g *Generator) gap(now time.Duration) time.Duration {
 	if g.isRapid() {
 		g.nextFaultAt = now + g.rapidGap(now)
 		return g.nextFaultAt - now
+	}
+	if g.isInFlight() || g.isLasting() {
+		return g.cloudGap(now)
 	}
 	if g.Every == 0 && !g.Quiet() {
 		return g.logUniform(g.scale/100, g.scale)
@@ -171,7 +188,7 @@ func (g *Generator) Follows(now time.Duration, e Event) (aim string, ok bool) {
 	if e.Own && (!known || now-last > time.Second) {
 		g.lastActor = e.Peer
 	}
-	if g.Every > 0 || g.slow || len(g.planned) > 0 || g.resting(now) {
+	if g.Every > 0 || g.slow || g.isLasting() || len(g.planned) > 0 || g.resting(now) {
 		return "", false
 	}
 	if g.isRapid() {
@@ -193,6 +210,8 @@ func (g *Generator) Follows(now time.Duration, e Event) (aim string, ok bool) {
 func (g *Generator) pickLength(k Kind) time.Duration {
 	scale, brief := g.scale, briefFaultChance
 	switch {
+	case g.isLasting():
+		return g.lastingLength()
 	case k.Kills() || k == Stop: // mostly back before the others notice
 		brief = briefKillChance
 	case g.isRapid():

@@ -21,7 +21,7 @@ func draw(seed uint64, s Settings, aim string, possible func(Kind, string) bool)
 	for _, k := range All {
 		free[k] = slices.DeleteFunc(slices.Clone(s.Peers), func(name string) bool { return !possible(k, name) })
 	}
-	if s.Named == nil && !slices.Equal(s.Kinds, Usual) {
+	if s.Named == nil && !s.Cloud && !slices.Equal(s.Kinds, Usual) {
 		s.Named = s.Kinds
 	}
 	if s.Took == nil {
@@ -50,6 +50,7 @@ func TestLimits(t *testing.T) {
 			Kinds: rapid.SliceOfNDistinct(rapid.SampledFrom(All), 1, -1, rapid.ID).Draw(t, "kinds"),
 			Peers: names(rapid.SampledFrom([]int{3, 4, 5, 120}).Draw(t, "peers")), Length: times.Draw(t, "length") + 10*time.Millisecond,
 			Every: times.Draw(t, "every"), Longest: times.Draw(t, "longest"), Real: rapid.Bool().Draw(t, "real"),
+			Cloud: rapid.Bool().Draw(t, "cloud"),
 		}
 		faults := draw(rapid.Uint64().Draw(t, "seed"), s, "", func(k Kind, peer string) bool { return k.OfNetwork() || peer != "p1" })
 		if len(faults) == 0 {

@@ -1,6 +1,9 @@
 package chaos
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // moveString formats a fault after which a peer returns at another address, as a suite writes it:
 // "move alice to bob" for a graceful stop, and "kill alice and move to bob" for a kill.
@@ -23,12 +26,12 @@ func (f Fault) moveString() string {
 // still expect peers[0] there. Or peers[0] takes an address of the peer that moved last.
 func (g *Generator) moves(f Fault, peers []string) []Fault {
 	f.Kind, f.Moves, f.Peers = Stop, true, peers[:1]
-	if g.chance(moveByKillChance) {
+	if g.chance(moveByKillChance) && !slices.Contains(g.Without, Kill) || slices.Contains(g.Without, Stop) {
 		f.Kind, f.KillOptions = Kill, g.killOptions()
 	}
 	earlier := g.lastMoved
 	g.lastMoved = peers[0]
-	if len(peers) > 1 && !g.Aimed && g.chance(moveWithHeirChance) {
+	if len(peers) > 1 && !g.Aimed && !g.isLasting() && g.chance(moveWithHeirChance) {
 		heir := f
 		heir.Peers, heir.To = peers[1:2], peers[0]
 		f.To = pick(g, "", peers[1]) // the two may swap

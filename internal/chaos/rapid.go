@@ -20,18 +20,16 @@ type rapidStyle struct {
 	// nextFaultAt is when the next fault begins, unless a rest holds it back. A rest is a pause in
 	// the faults, which comes when the system makes no progress.
 	nextFaultAt time.Duration
-	// delays are active most of the time, so that other faults meet messages in flight.
-	delays      []network.Fault
-	delaysUntil time.Duration
 	// These are the probabilities of the two kinds of restart in planRestart.
 	witnessKillChance, healedKillChance float64
 }
 
 func (g *Generator) isRapid() bool { return g.maxIsolation > 0 }
 
-// mayBeRapid reports whether the settings allow a rapid seed. The run must have room for many
-// faults and a known length, and the suite must ask neither for aimed faults nor for outages.
-func (g *Generator) mayBeRapid() bool {
+// mayHaveStyle reports whether the settings allow a rapid seed, or a style of cloud.go. The run must
+// have room for many faults and a known length, and the suite must ask neither for aimed faults nor
+// for outages.
+func (g *Generator) mayHaveStyle() bool {
 	return !g.fewFaults() && !g.Aimed && g.Length > 0 && !slices.Contains(g.Named, Outage)
 }
 
@@ -60,7 +58,7 @@ func (g *Generator) becomeRapid() {
 	}
 }
 
-// addDelay adds a background latency to a rapid seed. It affects a percentage of the messages, or
+// addDelay adds a background latency to the seed. It affects a percentage of the messages, or
 // all of them if percent is 0.
 func (g *Generator) addDelay(mean time.Duration, percent float64) {
 	mean = rounded(min(mean, g.longest()/2))
@@ -71,7 +69,7 @@ func (g *Generator) addDelay(mean time.Duration, percent float64) {
 // are still active. They last at most until the next rest. free lists the peers whose links may be
 // slowed down, and must include all peers.
 func (g *Generator) renewDelays(at time.Duration, free []string) (faults []Fault) {
-	if at < g.delaysUntil || !slices.Contains(g.Kinds, Latency) || len(free) < len(g.Peers) {
+	if g.delays == nil || at < g.delaysUntil || !slices.Contains(g.Kinds, Latency) || len(free) < len(g.Peers) {
 		return nil
 	}
 	rest, _ := g.rest()

@@ -115,6 +115,9 @@ func (f *exploreCommand) showFindings(found *explore.Findings, endedEarly bool) 
 	}
 	r.summary = fmt.Sprintf("%s %s  %s, %s in %s",
 		r.Verdict, r.Suite, describeCounts(found), ran, phrase.Duration(time.Since(f.began)))
+	if line := found.NotInjected(f.explore.Suite); line != "" && r.Verdict == "PASS" {
+		f.print([]string{line})
+	}
 	f.printEngine(r.Settings)
 	if line := found.Totals.Untested(); line != "" && r.Verdict == "PASS" {
 		f.print([]string{line})

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/record"
@@ -36,6 +37,24 @@ func (f *Findings) addInjected(kinds []chaos.Kind) {
 			f.injected = slices.Insert(f.injected, i, kind)
 		}
 	}
+}
+
+// NotInjected returns a line with the kinds of faults that the suite's chaos could inject, but has
+// not injected in any run. It returns "" if there are none, or if no chaos has run.
+func (f *Findings) NotInjected(of *suite.Suite) string {
+	if len(f.injected) == 0 {
+		return ""
+	}
+	var names []string
+	for _, kind := range of.InjectableKinds() {
+		if !slices.Contains(f.injected, kind) {
+			names = append(names, string(kind))
+		}
+	}
+	if names == nil {
+		return ""
+	}
+	return "chaos did not inject: " + strings.Join(names, ", ")
 }
 
 // checkNamedKinds reports each kind that a line "lab chaos" names, but that no run has injected.

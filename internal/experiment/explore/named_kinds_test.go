@@ -40,3 +40,16 @@ func TestNamedKinds(t *testing.T) {
 		}
 	}
 }
+
+func TestNotInjectedNamesOnlyPossibleKinds(t *testing.T) {
+	t.Parallel()
+	s, found := read(t, "x.lab", "peers alice\nlab chaos kill for 1s"), &Findings{}
+	if got := found.NotInjected(s); got != "" {
+		t.Errorf("without chaos, got %q", got)
+	}
+	found.addInjected([]chaos.Kind{chaos.Kill})
+	got := found.NotInjected(s)
+	if !strings.Contains(got, "stop") || strings.Contains(got, "kill") || strings.Contains(got, "freeze") {
+		t.Errorf("got %q, want stop, but neither the injected kill nor the impossible freeze", got)
+	}
+}

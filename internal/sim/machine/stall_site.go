@@ -13,6 +13,7 @@ type StallSite struct {
 	text   string // such as "store/db.go:21 < store/main.go:49"; empty if there is no such call
 	hash   uint64 // of text
 	inMain bool   // whether the innermost call is in the main module, and not in peerlab
+	isSend bool
 }
 
 // NewSite returns the site for a call stack. lines has a FILE:LINE for each call, the innermost
@@ -40,6 +41,13 @@ func NamedSite(text string) StallSite {
 	h := fnv.New64a()
 	_, _ = h.Write([]byte(text)) // never fails
 	return StallSite{text: text, hash: h.Sum64()}
+}
+
+// SendSite returns the site of a send to another machine. variant tells apart sites with the same text.
+func SendSite(text string, variant uint64) StallSite {
+	site := NamedSite(text)
+	site.hash, site.isSend = site.hash+variant, true
+	return site
 }
 
 // stdlibDirs has the directories of the standard library whose code takes locks, or calls other

@@ -21,6 +21,8 @@ type Stall struct {
 	// Writing is set for a stall during a start or a stop. The goroutine then pauses only before a
 	// file change, and early changes are as likely as late ones.
 	Writing bool
+	// Sending also lets an unmodified program pause before it sends to another machine.
+	Sending bool
 }
 
 // Staller is a Process whose goroutines can stall.
@@ -30,9 +32,9 @@ type Staller interface {
 }
 
 // Stall begins a stall at a running peer. When a goroutine pauses, it records a fault and calls paused.
-func (c *Crew) Stall(name string, key uint64, length time.Duration, paused func(site string)) (end func(), err error) {
+func (c *Crew) Stall(name string, s Stall, paused func(site string)) (end func(), err error) {
 	err = c.eachRunning([]string{name}, func(i *instance) error {
-		if end = c.stall(i, Stall{Key: key, Length: length}, paused); end == nil {
+		if end = c.stall(i, s, paused); end == nil {
 			return errors.ErrUnsupported
 		}
 		c.mu.Lock()

@@ -6,6 +6,7 @@ import (
 	"hash/fnv"
 
 	"peerlab.example/peerlab/internal/chaos"
+	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
 // beginStall runs a step that stalls peers: at each, one goroutine pauses at a lock or a file
@@ -44,7 +45,8 @@ func (t *Table) stall(f chaos.Fault, paused func(peer, site string)) (end func()
 	err = each(f.Peers, func(name string) error {
 		key := fnv.New64a()
 		_, _ = fmt.Fprintln(key, name, f.At, f.Rule.ID)
-		stop, err := t.crew.Stall(name, key.Sum64(), f.For, func(site string) { paused(name, site) })
+		s := crew.Stall{Key: key.Sum64(), Length: f.For, Sending: f.Sending}
+		stop, err := t.crew.Stall(name, s, func(site string) { paused(name, site) })
 		if err == nil {
 			ends = append(ends, stop)
 		}

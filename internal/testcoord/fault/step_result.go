@@ -25,7 +25,8 @@ type StepResult struct {
 }
 
 // stallNeeds explains why a stall may pause nothing.
-const stallNeeds = "a stall takes effect only at a lock or file write, so run a workload during the stall"
+const stallNeeds = "a stall takes effect only at a lock or file write, so run a workload during the stall; " +
+	`an unmodified program also stalls before a send, which a "faults" block allows with "sending"`
 
 // inconclusive returns the verdict for faults that had no effect.
 func inconclusive(format string, args ...any) *record.Verdict {

@@ -40,7 +40,7 @@ type Crew interface {
 	Wipe(name string) error
 	Relocate(name, to string) (found bool, err error)
 	Freeze(ctx context.Context, names []string) error
-	Stall(name string, key uint64, length time.Duration, paused func(site string)) (end func(), err error)
+	Stall(name string, s crew.Stall, paused func(site string)) (end func(), err error)
 	Away(name string) (back func())
 	ThawAfter(ctx context.Context, name string, after time.Duration) error
 	RestartAfterFault(ctx context.Context, name string, extra time.Duration) error

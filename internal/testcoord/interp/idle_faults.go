@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -40,14 +41,15 @@ func (all *watchedLines) add(line string, r network.Fault) {
 	all.rules[line] = append(all.rules[line], r)
 }
 
-// addPlayed notes the rules of a "faults" block, or of chaos that has only one kind. Among other
-// random faults, it is normal that some miss.
+// addPlayed notes the rules of a "faults" block, or of chaos that has only watched kinds. Among
+// other random faults, it is normal that some miss.
 func (all *watchedLines) addPlayed(step *suite.Step, played []record.TimedFault) {
 	random, isChaos := step.Action.(*suite.Chaos)
+	unwatched := func(k chaos.Kind) bool { return idleWarnings[network.FaultKind(k)] == "" }
 	for _, f := range played {
 		if !isChaos {
 			all.add("lab "+f.What, f.Fault.Rule)
-		} else if len(random.Kinds) == 1 {
+		} else if !slices.ContainsFunc(random.Kinds, unwatched) {
 			all.add(step.Text, f.Fault.Rule)
 		}
 	}

@@ -150,7 +150,7 @@ func (p *parser) isName(word string) bool {
 		}
 		// Any word of a "group" line or of most "lab" lines may be a peer. In other lines, only the
 		// leading words count.
-		labListsPeers := l.Is(0, "lab") && !l.Is(1, "kill") && !l.Is(1, "chaos")
+		labListsPeers := l.Is(0, "lab") && !l.Is(1, "kill") && !l.Is(1, "stall") && !l.Is(1, "chaos")
 		if !l.Is(0, "group") && !labListsPeers {
 			l, _ = words.CutPeers(l)
 		}

@@ -20,7 +20,7 @@ func init() {
 		matchesForm: func(_ *parser, l words.Line) bool { return !l.Is(1, "cpus") && readLimit(&MachineLimits{}, l) == nil },
 		table:       "header", rows: []docRow{
 			{"limit disk|memory SIZE", "sets that [limit](simulation.md#limits) for each simulated machine; other runners ignore it"},
-			{"limit cpus N", "shows 1 to 64 processors to unmodified programs in a simulation; the default is 1"},
+			{"limit cpus N", "shows 1 to 64 processors to unmodified programs in a simulation; by default they see 1, and may pin themselves to any"},
 		},
 	}
 }

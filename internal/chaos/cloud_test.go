@@ -1,0 +1,110 @@
+package chaos
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+)
+
+func cloudSettings() Settings {
+	return Settings{Kinds: Cloud, Cloud: true, Sends: true, Peers: names(3), Length: 30 * time.Second}
+}
+
+// runsWith returns the faults of each of 200 seeds that has a style.
+func runsWith(t *testing.T, s Settings, hasStyle func(*Generator) bool) (runs [][]Fault) {
+	t.Helper()
+	for seed := range uint64(200) {
+		if hasStyle(New(rand.New(rand.NewPCG(seed, 0)), s)) {
+			runs = append(runs, draw(seed, s, "", anyone))
+		}
+	}
+	if len(runs) < 30 {
+		t.Fatalf("%d of 200 seeds have the style, want at least 30", len(runs))
+	}
+	return runs
+}
+
+func anyStyle(*Generator) bool { return true }
+func restarts(f Fault) bool    { return f.Kind == Kill || f.Kind == Stop }
+
+// mainFaults leaves out the background latency, and the hangups that accompany DNS faults.
+func mainFaults(run []Fault) []Fault {
+	return slices.CompactFunc(run, func(a, b Fault) bool { return a.At == b.At })
+}
+
+func TestInFlightSeedsRestartOnlyOnePeer(t *testing.T) {
+	t.Parallel()
+	longStalls := 0
+	for _, run := range runsWith(t, cloudSettings(), (*Generator).isInFlight) {
+		var restarted []string
+		for _, f := range run {
+			if restarts(f) {
+				restarted = append(restarted, f.Peers...)
+			}
+			if f.Sending && f.For > 2*time.Second {
+				longStalls++
+			}
+		}
+		if len(slices.Compact(restarted)) > 1 {
+			t.Errorf("several peers restart: %v", run)
+		}
+	}
+	if longStalls < 50 {
+		t.Errorf("got %d long stalls before a send, want many", longStalls)
+	}
+}
+
+func TestLastingSeedsHaveFewLongFaultsAndNoLaterRestart(t *testing.T) {
+	t.Parallel()
+	var longest time.Duration
+	for _, run := range runsWith(t, cloudSettings(), (*Generator).isLasting) {
+		run = mainFaults(run)
+		if len(run) == 0 || len(run) > 2 || slices.ContainsFunc(run[1:], restarts) {
+			t.Fatalf("got %v, want one or two faults, and no restart after the first", run)
+		}
+		longest = max(longest, run[0].For)
+	}
+	if longest < 24*time.Second {
+		t.Errorf("the longest fault lasts %s, want most of 30s", longest)
+	}
+}
+
+func TestLastingSeedsGoOnWhileAllFaultsMiss(t *testing.T) {
+	t.Parallel()
+	s := cloudSettings()
+	s.Longest, s.HadEffect = time.Second, func() bool { return false }
+	for _, run := range runsWith(t, s, (*Generator).isLasting) {
+		if len(mainFaults(run)) <= 2 {
+			t.Fatalf("got only %v", run)
+		}
+	}
+}
+
+func TestUsualHasNoCloudStyles(t *testing.T) {
+	t.Parallel()
+	s := Settings{Kinds: Usual, Peers: names(3), Length: 30 * time.Second}
+	runs := runsWith(t, s, func(g *Generator) bool { return g.cloudStyle == cloudStyle{} })
+	if len(runs) != 200 {
+		t.Errorf("%d seeds have such a style", 200-len(runs))
+	}
+	for _, f := range slices.Concat(runs...) {
+		if f.Sending || f.Kind == Stall && f.For > time.Second {
+			t.Fatalf("got %s for %s", f, f.For)
+		}
+	}
+}
+
+func TestAKindThatIsLeftOutIsNoPartOfAnother(t *testing.T) {
+	t.Parallel()
+	for _, without := range slices.Concat(Cloud, Composed) {
+		s := cloudSettings()
+		s.Without = []Kind{without}
+		s.Kinds = slices.DeleteFunc(slices.Clone(Cloud), func(k Kind) bool { return k == without })
+		for _, f := range slices.Concat(runsWith(t, s, anyStyle)...) {
+			if f.Kind == without || slices.Contains(f.Kinds(), without) {
+				t.Fatalf("without %s, got %s", without, f)
+			}
+		}
+	}
+}
