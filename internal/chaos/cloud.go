@@ -2,10 +2,9 @@ package chaos
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
-
-	"peerlab.example/peerlab/internal/network"
 )
 
 // A service in front of a database has no elections. Its bugs lie between two calls of one request,
@@ -55,9 +54,7 @@ func (g *Generator) becomeInFlight() {
 		}
 	}
 	// Broken connections leave few requests to stall, so a seed concentrates on one or the other.
-	for _, k := range pick(g, []Kind{Stall}, []Kind{Hangup, Truncate}) {
-		g.weights[k] = inFlightWeights[k]
-	}
+	maps.Copy(g.weights, pick(g, stallingWeights, breakingWeights))
 }
 
 func (g *Generator) becomeLasting() {
@@ -111,15 +108,4 @@ func (g *Generator) isComplete() bool {
 func (g *Generator) lastingLength() time.Duration {
 	most := min(g.Length*9/10, cmp.Or(g.Longest, g.Length))
 	return rounded(most/5 + g.upTo(most*4/5))
-}
-
-// forceLookups returns a hangup that accompanies the start of a DNS fault, or nothing. A program
-// looks up a name only when it connects, and most keep their connections.
-func (g *Generator) forceLookups(f Fault, peer string, free []string) []Fault {
-	possible := slices.Contains(g.Kinds, Hangup) && slices.Contains(free, peer)
-	if f.Kind != DNS || !possible || !g.chance(forceLookupsChance) {
-		return nil
-	}
-	rule := network.Fault{Kind: network.Hangup, Percent: 50, Groups: [][]string{{peer}, {network.Others}}}
-	return []Fault{{Kind: Hangup, Rule: rule, At: f.At, For: rounded(f.For / 2)}}
 }

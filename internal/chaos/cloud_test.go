@@ -28,7 +28,7 @@ func runsWith(t *testing.T, s Settings, hasStyle func(*Generator) bool) (runs []
 func anyStyle(*Generator) bool { return true }
 func restarts(f Fault) bool    { return f.Kind == Kill || f.Kind == Stop }
 
-// mainFaults leaves out the background latency, and the hangups that accompany DNS faults.
+// mainFaults leaves out the background latency.
 func mainFaults(run []Fault) []Fault {
 	return slices.CompactFunc(run, func(a, b Fault) bool { return a.At == b.At })
 }
