@@ -100,6 +100,8 @@ func TestBenchmark(t *testing.T) {
 		},
 		{"--raft --fast --budget 1ns --twins=false figure-8", `found 0 of 1 .*exit code 0`},
 		{"--raft figure-9", `there is no mistake "figure-9".*exit code 2`},
+		{"--services pool", `there is no service "pool".* pool-leak, .*exit code 2`},
+		{"--services --raft", `run it without --raft.*exit code 2`},
 		{"--shrink -1", `use 0 or more.*exit code 2`},
 		{"leash", `there is no program "leash".* lease, .*exit code 2`},
 	} {

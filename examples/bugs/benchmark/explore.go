@@ -14,10 +14,11 @@ import (
 // result is what one call of explore found.
 type result struct {
 	runs, failed int
-	empty        int    // the number of inconclusive runs
-	seeds        []int  // those that failed
-	step         string // what failed first
-	faults       int    // after shrinking
+	empty        int      // the number of inconclusive runs
+	seeds        []int    // those that failed
+	step         string   // what failed first
+	faults       int      // after shrinking
+	ignored      []string // failures of the wrong kind, each with its seeds
 	cpu          time.Duration
 }
 
@@ -33,11 +34,16 @@ func (r result) String() string {
 	return "-"
 }
 
-// resultOf takes the figures of a row from a search.
-func resultOf(s driver.Search) result {
+// resultOf takes the figures of a row from a search. If kinds are given, only failures of those kinds count.
+func resultOf(s driver.Search, kinds ...string) result {
 	r := result{runs: s.Runs, failed: s.Failed, empty: s.Empty, cpu: s.CPU}
 	for _, f := range s.Failures {
 		if f.Result != "broken" {
+			continue
+		}
+		if len(kinds) > 0 && !slices.Contains(kinds, f.Kind) {
+			r.failed -= len(f.Seeds)
+			r.ignored = append(r.ignored, fmt.Sprint(cmp.Or(f.Kind, f.Text), " ", f.Seeds))
 			continue
 		}
 		r.step, r.seeds = cmp.Or(r.step, f.Text), append(r.seeds, f.Seeds...)

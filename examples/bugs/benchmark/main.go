@@ -3,9 +3,10 @@
 //
 //	go run ./benchmark [flags] [PROGRAM…]
 //	go run ./benchmark --raft|--paxos|--tags [flags] [MISTAKE…]
+//	go run ./benchmark --services [flags] [SERVICE…]
 //
 // It exits with 1 if a bug is not found or a twin fails, and with 2 if it cannot search. A missed
-// mistake only lowers the score.
+// mistake, or bug of a service, only lowers the score.
 package main
 
 import (
@@ -48,11 +49,19 @@ func main() {
 	for _, name := range []string{"raft", "paxos", "tags"} {
 		wanted[name] = flag.Bool(name, false, "search for the mistakes in ./"+name+" instead, with one job and without shrinking")
 	}
-	flag.DurationVar(&b.budget, "budget", 30*time.Second, "the CPU time for each mistake")
+	wantServices := flag.Bool("services", false, "search for the bugs in ./services instead; implies --fast")
+	flag.DurationVar(&b.budget, "budget", 30*time.Second, "the CPU time for each mistake or service")
 	flag.Parse()
 	maps.DeleteFunc(wanted, func(_ string, given *bool) bool { return !*given })
 	os.Exit(driver.Run("benchmark", func(ctx context.Context, dir string) error {
-		if len(wanted) > 0 {
+		switch {
+		case b.budget <= 0:
+			return fmt.Errorf("--budget is %s; use a positive time, such as 30s", b.budget)
+		case *wantServices && len(wanted) > 0:
+			return errors.New("--services has its own score; run it without --raft, --paxos and --tags")
+		case *wantServices:
+			return b.scoreServices(ctx, os.Stdout, dir, flag.Args())
+		case len(wanted) > 0:
 			return b.scoreMistakes(ctx, os.Stdout, dir, slices.Collect(maps.Keys(wanted)), flag.Args())
 		}
 		return b.run(ctx, os.Stdout, dir, flag.Args())
@@ -64,7 +73,7 @@ type benchmark struct {
 	shrinks, jobs      int
 	budget             time.Duration
 	fast, count, twins bool
-	lab                driver.Lab            // of the programs with twins
+	lab                driver.Lab            // of the programs with twins, or of the services
 	labs               map[string]driver.Lab // of the programs with mistakes
 }
 

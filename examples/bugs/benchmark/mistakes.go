@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 	"slices"
-	"time"
 
 	"peerlab.example/driver"
 )
@@ -60,9 +59,6 @@ const mistakeRow = "%-7s  %-22s  %-6s  %5v  %5v  %5s  %s\n"
 // scoreMistakes prints a row for each named mistake of some programs, or for all, and how many were found. It
 // then checks the correct versions, which is all that it does for the name "none".
 func (b *benchmark) scoreMistakes(ctx context.Context, out io.Writer, dir string, programs, names []string) error {
-	if b.budget <= 0 {
-		return fmt.Errorf("--budget is %s; use a positive time, such as 30s", b.budget)
-	}
 	var mistakes, correct []variant
 	for _, v := range variants {
 		switch {
@@ -83,23 +79,16 @@ func (b *benchmark) scoreMistakes(ctx context.Context, out io.Writer, dir string
 		return err
 	}
 	fmt.Fprintf(out, mistakeRow, "PROGRAM", "MISTAKE", "VIA", "PEERS", "SEEDS", "CPU S", "RESULT")
-	score := 0
+	score := score{budget: b.budget}
 	for _, v := range chosen {
-		r, err := b.searchMistake(ctx, v)
+		r, err := b.searchWithinBudget(ctx, b.labs[v.program].Explore, b.variantArgs(v), nil)
 		if err != nil {
 			return fmt.Errorf("%s: %w", v.mistake, err)
 		}
-		text := "missed"
-		if r.failed > 0 && r.cpu <= b.budget {
-			score++
-			text = "found: " + r.firstFailure()
-		} else if r.failed > 0 {
-			text = "over budget: " + r.firstFailure()
-		}
-		v.print(out, r, text)
+		v.print(out, r, score.add(r))
 	}
 	if len(chosen) > 0 {
-		fmt.Fprintf(out, "found %d of %d within %s of CPU time each\n", score, len(chosen), b.budget)
+		fmt.Fprintln(out, score.summary())
 	}
 	if !b.twins {
 		return nil
@@ -126,25 +115,6 @@ func (b *benchmark) buildLabs(ctx context.Context, dir string, some []variant) e
 		}
 	}
 	return nil
-}
-
-// searchMistake runs seeds until one fails, or the budget is spent. The CPU time of a search is only known
-// at its end, so it runs a few seeds first, and then as many as the rest of the budget should pay for.
-func (b *benchmark) searchMistake(ctx context.Context, v variant) (result, error) {
-	var sum result
-	for seeds := 4; sum.failed == 0 && sum.cpu < b.budget; {
-		first := b.first + sum.runs
-		s, err := b.labs[v.program].Explore(ctx, first, first+seeds-1, b.variantArgs(v)...)
-		if err != nil {
-			return sum, err
-		}
-		round := resultOf(s)
-		round.runs += sum.runs
-		round.cpu += sum.cpu
-		sum = round
-		seeds = 1 + int((b.budget-sum.cpu)/(sum.cpu/time.Duration(sum.runs)))
-	}
-	return sum, nil
 }
 
 // checkCorrect prints a row for each correct variant.
@@ -176,7 +146,9 @@ func (b *benchmark) variantArgs(v variant) []string {
 }
 
 func (v variant) print(out io.Writer, r result, text string) {
-	fmt.Fprintf(out, mistakeRow, v.program, v.mistake, v.via, v.peers, r.runs, fmt.Sprintf("%.1f", r.cpu.Seconds()), text)
+	fmt.Fprintf(out, mistakeRow, v.program, v.mistake, v.via, v.peers, r.runs, r.cpuSeconds(), text)
 }
+
+func (r result) cpuSeconds() string { return fmt.Sprintf("%.1f", r.cpu.Seconds()) }
 
 func (r result) firstFailure() string { return fmt.Sprintf("seed %d, %s", r.seeds[0], r.step) }
