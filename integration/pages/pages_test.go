@@ -41,13 +41,15 @@ func TestTutorial(t *testing.T) {
 	}
 }
 
+// TestServers searches with shorter chaos and fewer seeds than the page. examples/bugs runs its recipes.
 func TestServers(t *testing.T) {
 	t.Parallel()
 	if err := native.Check(); err != nil {
 		t.Skip(err)
 	}
 	need.Programs(t, "python3")
-	adapt := strings.NewReplacer("peerlab ", program.Released(t)+" ", "1..20", "1..3")
+	adapt := strings.NewReplacer(
+		"peerlab ", "sed -i s/30s/5s/ set.lab && "+program.Released(t)+" ", "1..20", "1..2")
 	r := read(t, "../../docs/servers.md", adapt.Replace, likeAnySeed)
 	if r.commands < 3 || r.files < 4 {
 		t.Errorf("found only %d commands and %d files", r.commands, r.files)
@@ -184,7 +186,7 @@ func like(want string) *regexp.Regexp {
 }
 
 // bySeed matches the words of an output that depend on the seed.
-var bySeed = regexp.MustCompile(`\d[\w.]*|(kill|stop) .*|graceful stop|\b(alice|bob|carol|faults?|seeds?)\b`)
+var bySeed = regexp.MustCompile(`\d[\w.]*|(kill|stop|move) .*|graceful stop|\b(alice|bob|carol|faults?|seeds?)\b`)
 
 // likeAnySeed is like like, but allows other numbers and peers, and further lines.
 func likeAnySeed(want string) *regexp.Regexp {

@@ -95,7 +95,7 @@ func mistakesIn(t *testing.T, dir, lines string) string {
 func runnersFor(lines string) []string {
 	has := func(word string) bool { return regexp.MustCompile(`(?m)^ *` + word + ` `).MatchString(lines) }
 	switch {
-	case has("behind"), has("lab +move"):
+	case has("behind"), has("lab +move"), has("lab +chaos disk,kill"):
 		return []string{"sim"}
 	case has("program"), has("image"):
 		return []string{"docker"}
@@ -112,7 +112,7 @@ func (readersApp) Name() string { return "lease" }
 func (readersApp) Commands() (specs []app.Spec) {
 	for name, params := range map[string][]string{
 		"kv get": {"key"}, "kv set": {"key", "value"}, "kv bootstrap": nil,
-		"tags add": {"value"}, "tags list": nil, "role": nil, "successor": nil,
+		"add": {"value"}, "list": nil, "tags add": {"value"}, "tags list": nil, "role": nil, "successor": nil,
 	} {
 		s := app.Spec{Name: name, Summary: name, Run: func(context.Context, *app.Env, app.Args) (any, error) { return nil, app.ErrNotStarted }}
 		for _, param := range params {
