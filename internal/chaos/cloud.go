@@ -17,7 +17,7 @@ import (
 // Cloud is the set of the faults that a service meets in production. Unlike Usual, it may grow.
 var Cloud = slices.Concat(Usual, []Kind{Move, Clock, DNS, Fragment, Truncate})
 
-// cloudStyle has the choices of a seed with one of these styles. It is zero in other seeds.
+// cloudStyle has the choices of an in-flight or a lasting seed. It is zero in other seeds.
 type cloudStyle struct {
 	restarting    string // in an in-flight seed, the only peer that restarts
 	lastingFaults int    // in a lasting seed, the number of its faults
@@ -46,7 +46,11 @@ func (g *Generator) pickCloudStyle() bool {
 }
 
 func (g *Generator) becomeInFlight() {
-	g.restarting = pick(g, g.Peers...)
+	candidates := g.Peers
+	if len(g.At) > 0 {
+		candidates = g.At
+	}
+	g.restarting = pick(g, candidates...)
 	g.scale = g.logUniform(min(DefaultLongest, g.longest()), g.longest())
 	for _, k := range g.kinds {
 		if !slices.Contains(g.Named, k) {
@@ -94,6 +98,7 @@ func (g *Generator) cloudGap(now time.Duration) time.Duration {
 	case g.isComplete():
 		return g.Length
 	case g.injected >= g.lastingFaults, g.injected > 0 && g.chance(lastingApartChance):
+		// Wait for the end of the earlier faults. Only then is it known whether they have missed.
 		return max(0, g.faultsEndAt-now) + g.upTo(g.Length/20)
 	}
 	return g.upTo(g.Length / 8)

@@ -108,3 +108,24 @@ func TestAKindThatIsLeftOutIsNoPartOfAnother(t *testing.T) {
 		}
 	}
 }
+
+func TestInFlightSeedsRestartAPeerThatTheLineNames(t *testing.T) {
+	t.Parallel()
+	s := cloudSettings()
+	s.At = s.Peers[:1]
+	for _, f := range slices.Concat(runsWith(t, s, (*Generator).isInFlight)...) {
+		if restarts(f) && !slices.Equal(f.Peers, s.At) {
+			t.Fatalf("got %s, want only restarts of %v", f, s.At)
+		}
+	}
+}
+
+func TestCloudHasLongStallsAtAFixedRate(t *testing.T) {
+	t.Parallel()
+	s := cloudSettings()
+	s.Every = 2 * time.Second
+	isLongStall := func(f Fault) bool { return f.Sending && f.For > 2*time.Second }
+	if !slices.ContainsFunc(slices.Concat(runsWith(t, s, anyStyle)...), isLongStall) {
+		t.Error("no stall lasts longer than 2s")
+	}
+}

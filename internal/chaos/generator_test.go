@@ -64,7 +64,11 @@ func TestLimits(t *testing.T) {
 			if !slices.Contains(s.Kinds, kind) || slices.Contains(f.Peers, "p1") || len(f.Peers) > maxNamedPeers {
 				t.Fatalf("%s is not allowed", f)
 			}
-			if (f.For > 0) == (f.Kind == Router || f.Kind == Reset) || f.At+f.For > s.Length || s.Longest > 0 && max(f.For, f.Rule.Delay) > s.Longest {
+			length := max(f.For, f.Rule.Delay)
+			if f.Kind == DNS { // a look-up hangs only while the fault lasts
+				length = f.For
+			}
+			if (f.For > 0) == (f.Kind == Router || f.Kind == Reset) || f.At+f.For > s.Length || s.Longest > 0 && length > s.Longest {
 				t.Fatalf("%s at %s lasts %s", f, f.At, f.For)
 			}
 			if _, err := network.CheckFault(f.Rule); f.Kind.OfNetwork() && err != nil {

@@ -12,10 +12,10 @@ const Sending = "sending"
 // stall picks the length of the stall f, and usually plans a kill near its end.
 func (g *Generator) stall(f Fault, peers []string) Fault {
 	f.Sending = g.Sends
-	if g.Cloud && !g.mayPlanKill(peers[0]) { // it keeps the length of other faults, and can outlast a lease
+	if g.pickLongStall(peers[0]) {
 		return f
 	}
-	// Otherwise, it is long enough for the program's periodic timers to fire, but shorter than its
+	// A short stall is long enough for the program's periodic timers to fire, but shorter than its
 	// timeouts.
 	const least, most = 200 * time.Millisecond, time.Second
 	f.For = g.clipLength(f.At, min(g.logUniform(least, most), g.longest()))
@@ -28,4 +28,12 @@ func (g *Generator) stall(f Fault, peers []string) Fault {
 	}
 	g.planned = []plannedKill{{at, g.pickVictims(peers)}}
 	return f
+}
+
+// pickLongStall reports whether a stall lasts as long as other faults, so that it can outlast a lease.
+func (g *Generator) pickLongStall(peer string) bool {
+	if !g.Cloud {
+		return false
+	}
+	return !g.mayPlanKill(peer) || !g.mayHaveStyle() && g.chance(longStallChance)
 }

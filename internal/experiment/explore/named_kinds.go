@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"peerlab.example/peerlab/internal/chaos"
+	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -47,7 +48,8 @@ func (f *Findings) NotInjected(of *suite.Suite) string {
 	}
 	var names []string
 	for _, kind := range of.InjectableKinds() {
-		if !slices.Contains(f.injected, kind) {
+		pausedNothing := kind == chaos.Stall && f.Totals.Faults[event.Stall] == 0
+		if pausedNothing || !slices.Contains(f.injected, kind) {
 			names = append(names, string(kind))
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 // parseServers parses a suite for two servers, with a runner that can inject every kind of fault.
 func parseServers(lines string) (*Suite, error) {
-	all := Runner{Name: "all", Virtual: true, Can: slices.Clone(local)}
+	all := Runner{Name: "all", Virtual: true, Can: append(slices.Clone(local), CanOwnPorts)}
 	for _, k := range nameableKinds() {
 		all.Can = append(all.Can, abilitiesFor(k)...)
 	}
@@ -35,6 +35,9 @@ func TestKindsOfFaultSets(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := kindNames(s.Chaos[0].Action.(*Chaos).Kinds)
+		if slices.Contains(got, "move") != slices.Contains(s.Needs, CanMove) {
+			t.Errorf("%q has %v, but needs %q", c.lines, got, s.Needs)
+		}
 		for _, kind := range strings.Fields(c.has + " " + c.lacks) {
 			if slices.Contains(got, kind) != strings.Contains(c.has, kind) {
 				t.Errorf("%q has %v, want %q but not %q", c.lines, got, c.has, c.lacks)
