@@ -71,6 +71,29 @@ func TestFindingInHypercore(t *testing.T) {
 	exits(t, peerlab, dir, "run --fast --seed 1 --set pause=40s fork.lab", 0, `(?m)^PASS`)
 }
 
+func TestFindingInGraphileWorker(t *testing.T) {
+	need.Programs(t, "npm", "psql")
+	peerlab, dir := program.Peerlab(t, program.Simulates), t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS("../../findings/new/graphile-worker")); err != nil {
+		t.Fatal(err)
+	}
+	install := exec.CommandContext(t.Context(), "npm", "install", "--ignore-scripts", "--no-audit", "--prefix", dir)
+	if out, err := install.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	exits(t, peerlab, dir, "run --fast --seed 1 --until-failure --repeat 5 start.lab", 1, `seen +db +got ""`)
+	exits(t, peerlab, dir, "run --fast --seed 1 --set pause=5s start.lab", 0, `(?m)^PASS`)
+}
+
+func TestFindingsInCelery(t *testing.T) {
+	need.Programs(t, "celery", "redis-server")
+	peerlab, dir := program.Peerlab(t, program.Simulates), "../../findings/new/celery"
+	exits(t, peerlab, dir, "run --fast --seed 1 --until-failure --repeat 5 hangup.lab", 1, `values were lost`)
+	exits(t, peerlab, dir, "run --fast --seed 1 --set victim=sender hangup.lab", 0, `(?m)^PASS`)
+	exits(t, peerlab, dir, "run --fast --seed 1 --until-failure --repeat 5 stop.lab", 1, `values were lost`)
+	exits(t, peerlab, dir, "run --fast --seed 1 --set pause=6s stop.lab", 0, `(?m)^PASS`)
+}
+
 // exits runs peerlab in a directory, and checks its exit code and output.
 func exits(t *testing.T, peerlab, dir, args string, code int, pattern string) {
 	t.Helper()
