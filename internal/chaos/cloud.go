@@ -47,8 +47,8 @@ func (g *Generator) pickCloudStyle() bool {
 
 func (g *Generator) becomeInFlight() {
 	candidates := g.Peers
-	if len(g.At) > 0 {
-		candidates = g.At
+	if len(g.Targets) > 0 {
+		candidates = g.Targets
 	}
 	g.restarting = pick(g, candidates...)
 	g.scale = g.logUniform(min(DefaultLongest, g.longest()), g.longest())
@@ -97,8 +97,7 @@ func (g *Generator) cloudGap(now time.Duration) time.Duration {
 		return g.upTo(min(g.scale, g.Length) / 4)
 	case g.isComplete():
 		return g.Length
-	case g.injected >= g.lastingFaults, g.injected > 0 && g.chance(lastingApartChance):
-		// Wait for the end of the earlier faults. Only then is it known whether they have missed.
+	case g.injected > 0 && g.hadEffect() && g.chance(lastingApartChance):
 		return max(0, g.faultsEndAt-now) + g.upTo(g.Length/20)
 	}
 	return g.upTo(g.Length / 8)
@@ -106,8 +105,10 @@ func (g *Generator) cloudGap(now time.Duration) time.Duration {
 
 // isComplete reports whether a lasting seed has had all its faults. It gets more if they all missed.
 func (g *Generator) isComplete() bool {
-	return g.isLasting() && g.injected >= g.lastingFaults && (g.HadEffect == nil || g.HadEffect())
+	return g.isLasting() && g.injected >= g.lastingFaults && g.hadEffect()
 }
+
+func (g *Generator) hadEffect() bool { return g.HadEffect == nil || g.HadEffect() }
 
 // lastingLength returns the length of a fault in a lasting seed.
 func (g *Generator) lastingLength() time.Duration {

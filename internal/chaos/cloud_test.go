@@ -112,10 +112,10 @@ func TestAKindThatIsLeftOutIsNoPartOfAnother(t *testing.T) {
 func TestInFlightSeedsRestartAPeerThatTheLineNames(t *testing.T) {
 	t.Parallel()
 	s := cloudSettings()
-	s.At = s.Peers[:1]
+	s.Targets = s.Peers[:1]
 	for _, f := range slices.Concat(runsWith(t, s, (*Generator).isInFlight)...) {
-		if restarts(f) && !slices.Equal(f.Peers, s.At) {
-			t.Fatalf("got %s, want only restarts of %v", f, s.At)
+		if restarts(f) && !slices.Equal(f.Peers, s.Targets) {
+			t.Fatalf("got %s, want only restarts of %v", f, s.Targets)
 		}
 	}
 }

@@ -18,8 +18,8 @@ type Settings struct {
 	// Without are the kinds that the suite has left out.
 	Without []Kind
 	Peers   []string
-	// At are the peers that the line names after "at", if it does.
-	At []string
+	// Targets are those of the peers that faults may hit.
+	Targets []string
 	// Cloud is set if the kinds come from that set; see cloud.go. Sends allows stalls before a send.
 	Cloud, Sends bool
 	// Length is how long the chaos lasts, or 0 if that is not known.
