@@ -8,26 +8,14 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/testkit/need"
+	"peerlab.example/peerlab/internal/testkit/testimage"
 )
 
 // Unprivileged is the user and group of the Dockerfile's images.
 const Unprivileged = "65532:65532"
 
-// Contents describes an image. Every image also has an empty /tmp, and /bin as its PATH.
-type Contents struct {
-	// Programs are names in the PATH of the test, or paths. They go to /bin.
-	Programs []string
-	// Files maps paths in the image to files of this machine.
-	Files map[string]string
-	// Texts maps paths in the image to their contents.
-	Texts map[string]string
-	// Volumes are directories that belong to the user with the ID 999.
-	Volumes []string
-
-	// These fields are as in a Dockerfile.
-	Entrypoint, Cmd, Healthcheck, Env []string
-	User, WorkingDir, StopSignal      string
-}
+// Contents describes an image.
+type Contents = testimage.Contents
 
 // Image makes an image from files of this machine, with the shared libraries that they need. It
 // loads the image, and returns its name.
@@ -69,7 +57,7 @@ func (s *Sandbox) once(t testing.TB, name string, contents Contents) string {
 }
 
 func (s *Sandbox) loadImage(name string, contents Contents) error {
-	image, err := archive(name, contents)
+	image, err := testimage.Archive(name, contents)
 	if err != nil {
 		return fmt.Errorf("make the image %s: %w", name, err)
 	}

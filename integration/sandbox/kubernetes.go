@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/testkit/need"
+	"peerlab.example/peerlab/internal/testkit/testimage"
 )
 
 // Server is the URL of a cluster's API server.
@@ -30,7 +31,7 @@ func Kubernetes(t testing.TB) *Cluster {
 		}
 	}
 	need.Programs(t, "conntrack", "ctr", "etcd", "openssl", "/usr/lib/cni/bridge")
-	pause, err := archive("registry.example/pause:1", Contents{
+	pause, err := testimage.Archive("registry.example/pause:1", Contents{
 		Programs: []string{"sleep"}, Entrypoint: []string{"sleep", "infinity"}, User: Unprivileged,
 	})
 	check(t, err)

@@ -1,4 +1,4 @@
-package sandbox
+package testimage
 
 import (
 	"archive/tar"
@@ -18,8 +18,8 @@ import (
 	"strings"
 )
 
-// archive returns an image in the format of "docker save".
-func archive(name string, contents Contents) ([]byte, error) {
+// Archive returns an image in the format of "docker save". Its programs get their shared libraries.
+func Archive(name string, contents Contents) ([]byte, error) {
 	files, err := contents.read()
 	if err != nil {
 		return nil, err
@@ -29,7 +29,7 @@ func archive(name string, contents Contents) ([]byte, error) {
 	for _, dir := range contents.Volumes {
 		dirs, volumes[dir] = append(dirs, tar.Header{Name: dir[1:], Mode: 0o700, Uid: 999, Gid: 999}), object{}
 	}
-	layer, err := pack(files, dirs...)
+	layer, err := pack(files, dirs, contents.Entries)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +46,7 @@ func archive(name string, contents Contents) ([]byte, error) {
 	manifest, manifestErr := json.Marshal([]object{
 		{"Config": "config.json", "RepoTags": []string{name}, "Layers": []string{"layer.tar"}},
 	})
-	image, err := pack(map[string][]byte{"manifest.json": manifest, "config.json": config, "layer.tar": layer})
+	image, err := pack(map[string][]byte{"manifest.json": manifest, "config.json": config, "layer.tar": layer}, nil, nil)
 	return image, errors.Join(configErr, manifestErr, err)
 }
 
@@ -102,8 +102,8 @@ func libraries(file string) (paths []string) {
 	return paths
 }
 
-// pack returns a tar archive with files that all users can run, and some further directories.
-func pack(files map[string][]byte, further ...tar.Header) ([]byte, error) {
+// pack returns a tar archive with files that all users can run, further directories, and other entries.
+func pack(files map[string][]byte, further, last []tar.Header) ([]byte, error) {
 	var packed bytes.Buffer
 	w := tar.NewWriter(&packed)
 	dirs := map[string]tar.Header{}
@@ -132,6 +132,11 @@ func pack(files map[string][]byte, further ...tar.Header) ([]byte, error) {
 			return nil, err
 		}
 		if _, err := w.Write(files[name]); err != nil {
+			return nil, err
+		}
+	}
+	for _, entry := range last {
+		if err := w.WriteHeader(&entry); err != nil {
 			return nil, err
 		}
 	}
