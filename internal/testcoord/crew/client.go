@@ -11,8 +11,8 @@ import (
 // A client is a peer that passes requests on to the servers. It is part of the test, so its
 // failures must not look like those of the system under test.
 
-// Servers is like Present, but leaves out the clients.
-func (c *Crew) Servers() []string { return phrase.Without(c.Present(), c.opt.Clients) }
+// Servers is like Present, but leaves out the clients and the jobs.
+func (c *Crew) Servers() []string { return phrase.Without(c.WithoutJobs(), c.opt.Clients) }
 
 // AfterClientFails calls do once a client has crashed or written a malformed answer, unless stop is
 // called before. ReportDeaths records that failure.

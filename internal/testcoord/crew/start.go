@@ -22,14 +22,40 @@ const DefaultStartTimeout = 30 * time.Second
 
 // Start starts peers and waits until all take commands. The first failure ends the wait.
 func (c *Crew) Start(ctx context.Context, names []string) error {
+	ctx, stop := c.untilDeath(ctx, names)
+	defer stop()
 	for len(names) > 0 {
 		first := c.withoutDependencies(names)
 		if err := c.startWithin(ctx, first, c.opt.StartTimeout); err != nil {
+			if death, ok := errors.AsType[endedError](context.Cause(ctx)); ok {
+				return death
+			}
 			return err
 		}
 		names = phrase.Without(names, first)
 	}
 	return nil
+}
+
+// deathGrace is how long a start goes on after a peer that was ready has died. The others may be
+// waiting for that peer. If they are not, they can finish, and the user can inspect them.
+const deathGrace = 5 * time.Second
+
+// untilDeath returns a context that ends deathGrace after one of the peers has become ready and died.
+func (c *Crew) untilDeath(ctx context.Context, names []string) (_ context.Context, stop func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	watch := func(onDeath func(*instance)) {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		for _, name := range names {
+			c.peers[name].onDeath = onDeath
+		}
+	}
+	watch(func(i *instance) { time.AfterFunc(deathGrace, func() { cancel(endedError{i}) }) })
+	return ctx, func() {
+		watch(nil)
+		cancel(nil)
+	}
 }
 
 // withoutDependencies returns the named peers that need not wait for another one of them.
@@ -43,20 +69,23 @@ func (c *Crew) withoutDependencies(names []string) []string {
 }
 
 // startWithin starts peers in parallel. If they are not ready within limit, the error lists those
-// that are missing.
+// that are missing. Jobs have their own timeout.
 func (c *Crew) startWithin(ctx context.Context, names []string, limit time.Duration) error {
-	limited, stop := context.WithTimeout(ctx, limit)
+	starting, each := errgroup.WithContext(ctx)
+	limited, stop := context.WithTimeout(each, limit)
 	defer stop()
-	starting, each := errgroup.WithContext(limited)
 	errs := make([]error, len(names))
 	for n, name := range names {
 		starting.Go(func() error {
-			errs[n] = c.startPeer(each, name)
+			if c.isJob(name) {
+				return c.startPeer(each, name)
+			}
+			errs[n] = c.startPeer(limited, name)
 			return errs[n]
 		})
 	}
 	err := starting.Wait()
-	if err == nil || ctx.Err() != nil || limited.Err() == nil {
+	if errors.Join(errs...) == nil || ctx.Err() != nil || !errors.Is(limited.Err(), context.DeadlineExceeded) {
 		return err
 	}
 	return c.startTimeoutError(names, errs, limit)
@@ -122,6 +151,9 @@ func (c *Crew) powerOn(ctx context.Context, name string) (i *instance, err error
 // awaitStart waits until an instance takes commands, or has ended. An end is an error, unless the
 // peer stays down because a fault has corrupted its data.
 func (c *Crew) awaitStart(ctx context.Context, i *instance) error {
+	if c.isJob(i.Peer) {
+		return c.awaitJob(ctx, i)
+	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	c.group.Go(func() {
@@ -141,7 +173,7 @@ func (c *Crew) awaitStart(ctx context.Context, i *instance) error {
 	return endedError{i}
 }
 
-// endedError is returned for an instance that has ended before it took commands.
+// endedError is returned for an instance that has ended during a start.
 type endedError struct{ *instance }
 
 func (e endedError) Error() string { return e.peer.Name + " " + e.outcome }

@@ -12,15 +12,14 @@ import (
 // notReadyAtEnd is the failure of a server that runs at the end, but whose "ready" line fails.
 const notReadyAtEnd record.FailureKind = "not-ready-at-the-end"
 
-// AwaitReady waits until each running server with Options.Respawn is ready, and reports the others.
+// AwaitReady waits until each of the named servers that runs is ready, and reports the others.
 // A server that has lost its database may stay up without ever serving again. AwaitSteady misses
 // that, because it checks only servers that have exited.
-func (c *Crew) AwaitReady(ctx context.Context) {
-	names := c.Servers()
+func (c *Crew) AwaitReady(ctx context.Context, names []string) {
 	errs := make([]error, len(names))
 	var waiting sync.WaitGroup
 	for n, name := range names {
-		if c.opt.Respawn != nil && c.opt.Respawn(name) > 0 && c.Awake(name) {
+		if c.Awake(name) {
 			waiting.Go(func() { errs[n] = c.probeAtEnd(ctx, name) })
 		}
 	}

@@ -36,7 +36,7 @@ func TestReadyAtTheEnd(t *testing.T) {
 		"it stays unready":     {respawn: time.Second, unready: time.Hour, problems: 1},
 		"its database is down": {respawn: time.Second, unready: time.Hour, kill: []string{"db"}, warnings: 1},
 		"it is down":           {respawn: time.Second, unready: time.Hour, kill: []string{"api"}},
-		"it has no respawn":    {unready: time.Hour},
+		"it has no respawn":    {unready: time.Hour, problems: 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, names := t.Context(), []string{"db", "api"}
@@ -51,7 +51,7 @@ func TestReadyAtTheEnd(t *testing.T) {
 				t.Fatalf("%s: %v", name, err)
 			}
 			program.back = time.Now().Add(tt.unready)
-			c.AwaitReady(ctx)
+			c.AwaitReady(ctx, c.Servers())
 			if got := book.Run(); len(got.Problems) != tt.problems || len(got.Warnings) != tt.warnings {
 				t.Errorf("%s: got the problems %v and the warnings %v, want %d and %d", name, got.Problems, got.Warnings, tt.problems, tt.warnings)
 			}

@@ -8,9 +8,10 @@ import (
 // Image has the settings of a container image, as far as the runner knows them.
 type Image struct {
 	Entrypoint, Cmd []string
-	// Health is the command of HEALTHCHECK, and HealthWithin the time until it must pass.
-	Health       []string
-	HealthWithin time.Duration
+	// Health is the command of HEALTHCHECK, HealthWithin the time until it must pass, and
+	// HealthEvery its interval.
+	Health                    []string
+	HealthWithin, HealthEvery time.Duration
 	// User and StopSignal are as in a Dockerfile. If the runner cannot read the image's user,
 	// UserFile names a file in which peerlab's supervisor process in the container finds it.
 	User, UserFile, StopSignal string
@@ -23,6 +24,9 @@ func (i Image) Command(args []string) []string {
 	if len(args) == 0 {
 		args = i.Cmd
 	}
+	if slices.Equal(i.Entrypoint, []string{""}) { // this removes the entry point of a base image
+		return args
+	}
 	return slices.Concat(i.Entrypoint, args)
 }
 
@@ -32,7 +36,7 @@ func (s *Spec) applyImageDefaults(i Image) {
 	if len(s.Start) == 0 {
 		s.Start = i.Command(s.ImageArgs)
 	}
-	if len(s.Ready) == 0 && len(i.Health) > 0 && s.IsServer() {
-		s.Ready = []Probe{{Action: Action{Line: i.Health}, Within: i.HealthWithin}}
+	if len(s.Ready) == 0 && len(i.Health) > 0 && s.IsServer() && !s.Once {
+		s.Ready = []Probe{{Action: Action{Line: i.Health}, Within: i.HealthWithin, Every: i.HealthEvery}}
 	}
 }

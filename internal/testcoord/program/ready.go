@@ -25,6 +25,10 @@ const (
 	// probe may hang because it came too early, or it may just be slow. The time doubles for each
 	// such probe.
 	firstProbeWait = 2 * time.Second
+	// firstRecheck is the first pause of a health check at a peer that has been ready before.
+	firstRecheck = 250 * time.Millisecond
+	// lastProbeTime is how long before its timeout a health check stops keeping its interval.
+	lastProbeTime = 10 * time.Second
 )
 
 // Within returns the time that all "ready" lines of this spec may take together, or 0 if none of
@@ -49,36 +53,60 @@ func (b *baseProgram) Ready(ctx context.Context, name string, m crew.Machine) er
 		if p.Within > 0 && (len(probes) > 1 || p.Within < b.Within()) {
 			limited, stop = context.WithTimeout(ctx, p.Within)
 		}
-		err := b.await(limited, name, m, p.Action)
+		err := b.await(limited, name, m, p)
 		stop()
 		if err != nil {
 			return err
 		}
 	}
+	b.wasReady.Store(name, true)
 	return nil
 }
 
-// await repeats an action until it passes.
-func (b *baseProgram) await(ctx context.Context, name string, m crew.Machine, a Action) error {
+func (b *baseProgram) Wiped(peer string) { b.wasReady.Delete(peer) }
+
+// interval returns the pause before the next probe of a health check, or 0 if p keeps no interval.
+//
+// On new files, that is the whole interval, because entry scripts set them up with a temporary server
+// that an early probe would accept. Later, the pauses double up to the interval. Otherwise, a kill
+// for 1s would keep the peer away for a whole interval, and the steps that wait for it would fail.
+func (b *baseProgram) interval(ctx context.Context, name string, p Probe, waited time.Duration) time.Duration {
+	if !b.run.Simulated {
+		return 0
+	}
+	pause := p.Every
+	if _, again := b.wasReady.Load(name); again {
+		pause = min(pause, max(firstRecheck, waited))
+	}
+	// A server that is ready in time must not fail because no probe came.
+	if end, ok := sleep.Deadline(ctx); ok {
+		left := time.Until(end)
+		pause = min(pause, max(left-lastProbeTime, left/2))
+	}
+	return pause
+}
+
+// await repeats a probe until it passes.
+func (b *baseProgram) await(ctx context.Context, name string, m crew.Machine, p Probe) error {
 	var probes sync.WaitGroup
 	defer probes.Wait()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	results := make(chan error)
-	next, patience := time.NewTimer(0), firstProbeWait
+	next, patience := time.NewTimer(b.interval(ctx, name, p, 0)), firstProbeWait
 	defer next.Stop()
 	lastErr, began := errors.New("it did not finish"), time.Now()
 	for {
 		select {
 		case <-next.C:
 			probes.Go(func() {
-				_, err := b.call(ctx, name, m, Command{Action: a}, nil)
+				_, err := b.call(ctx, name, m, Command{Action: p.Action}, nil)
 				select {
 				case results <- err:
 				case <-ctx.Done():
 				}
 			})
-			next.Reset(patience)
+			next.Reset(max(patience, b.interval(ctx, name, p, time.Since(began))))
 			patience *= 2
 		case err := <-results:
 			// Give up if the client cannot be started at all. Exit status 126 or 127
@@ -90,10 +118,10 @@ func (b *baseProgram) await(ctx context.Context, name string, m crew.Machine, a 
 				lastErr = err
 				patience = max(patience/2, firstProbeWait) // this probe did not hang, so undo its doubling
 			}
-			pause := sleep.Backoff(ctx, readyEvery, time.Since(began))
-			next.Reset(pause)
+			waited := time.Since(began)
+			next.Reset(max(sleep.Backoff(ctx, readyEvery, waited), b.interval(ctx, name, p, waited)))
 		case <-ctx.Done():
-			return &record.Verdict{Summary: fmt.Sprintf("ready %s: %v", phrase.Shorten(a.Line.String()), lastErr)}
+			return &record.Verdict{Summary: fmt.Sprintf("ready %s: %v", phrase.Shorten(p.Line.String()), lastErr)}
 		}
 	}
 }

@@ -3,6 +3,7 @@ package program
 import (
 	"context"
 	"io"
+	"slices"
 
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
@@ -15,6 +16,9 @@ func (serverProgram) Attaches() bool { return false }
 
 func (s serverProgram) Start(ctx context.Context, name string, m crew.Machine) (crew.Process, error) {
 	c := crew.Command{Role: crew.Daemon}
+	if s.spec.Of(name).Once {
+		c.Role = crew.Foreground
+	}
 	if !s.spec.MayBeNode() || s.specOf(name).HasImage() {
 		return s.start(ctx, name, m, c)
 	}
@@ -30,4 +34,14 @@ func (s serverProgram) Start(ctx context.Context, name string, m crew.Machine) (
 		s.afterEnd(process, err, func() { _ = input.Close() })
 	}
 	return process, err
+}
+
+func (s *Spec) hasJobs() bool { return s.Any(func(s *Spec) bool { return s.Once }) }
+
+// Jobs returns those of some peers that have a "once" line.
+func (s *Spec) Jobs(peers []string) []string {
+	if !s.hasJobs() {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(peers), func(name string) bool { return !s.Of(name).Once })
 }

@@ -53,7 +53,7 @@ func TestReady(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				c, err := startServer(t.Context(), &Spec{Ready: []Probe{{Action{Line: line("probe")}, tt.within}}}, serverWith(0, tt.probe))
+				c, err := startServer(t.Context(), &Spec{Ready: []Probe{{Action: Action{Line: line("probe")}, Within: tt.within}}}, serverWith(0, tt.probe))
 				c.Close()
 				got := ""
 				if f, ok := errors.AsType[*record.Verdict](err); ok {
@@ -69,7 +69,7 @@ func TestReady(t *testing.T) {
 
 func TestEveryReadyLineMustPass(t *testing.T) {
 	t.Parallel()
-	probe := func(text string, within time.Duration) Probe { return Probe{Action{Line: line(text)}, within} }
+	probe := func(text string, within time.Duration) Probe { return Probe{Action: Action{Line: line(text)}, Within: within} }
 	for want, ready := range map[string][]Probe{
 		"<nil>":                {probe("slow", 0), probe("slow", 6*time.Second)},
 		"not ready within 30s": {probe("true", 0), probe("false", 0)},

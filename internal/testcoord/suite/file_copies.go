@@ -92,13 +92,14 @@ func (p *parser) resolveFileArg(l words.Line, i int, dir string) string {
 	absPath, _ := filepath.Abs(filepath.Join(p.currentDir(), name)) // without a working directory, nothing is found
 	// With $SELF or $I in the name, each peer has its own path.
 	paths := slices.DeleteFunc(pathsOf(absPath, p.Names.Peers, p.scope.has), isAbsent)
-	if len(paths) == 0 {
+	if len(paths) == 0 || p.imageWins(l, i, p.scope.has) {
 		return text
 	}
 	if p.isInProject(absPath, name) {
 		if p.isOwnData(name, paths[0]) {
 			p.note(l, oldDataNote, program.Line{name})
 		}
+		p.noteLocalName(name, p.scope.has)
 		return flag + dir + name
 	}
 	if p.isOwnData(name, paths[0]) {
@@ -106,6 +107,7 @@ func (p *parser) resolveFileArg(l words.Line, i int, dir string) string {
 			program.Line{name})
 		return text
 	}
+	p.noteLocalName(name, p.scope.has)
 	p.report(l, p.need(l.Col(0), CanFiles, forHeader))
 	if isExplicit(name) || isScript(l, i) {
 		p.suite.files = append(p.suite.files, File{Name: absPath, Paths: paths})

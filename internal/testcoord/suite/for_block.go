@@ -104,14 +104,32 @@ func (p *parser) resolvePeers(l words.Line) (peers []string, err error) {
 
 // checkInForBlock returns an error for a line that a "for" block cannot have.
 func (p *parser) checkInForBlock(l words.Line) error {
-	k := kinds[l.First()]
+	k := p.kindOf(l.First())
 	describesProgram := k != nil && k.program && !l.Words[0].Quoted
 	if !p.scope.isForBlock() || l.Is(0, "end") || describesProgram {
 		return nil
 	}
 	allowed := slices.DeleteFunc(firstWords(), func(word string) bool { return !kinds[word].program })
+	allowed = append(allowed, forWords()...)
+	slices.Sort(allowed)
 	return words.ErrorAt(l.Col(0), phrase.Nearest(l.First(), allowed),
 		`a "for" block can contain only %s, and then "end"`, phrase.List(allowed))
+}
+
+// needsForBlock returns the error for a line that is valid only in a "for" block.
+func needsForBlock(l words.Line) error {
+	return words.ErrorAt(l.Col(0), "", `%q needs a "for" block: put this line between "for WHO" and "end"`, l.First())
+}
+
+// commandOrMisplaced parses a command step. If it is invalid and begins with a word of forKinds, the
+// error says where that keyword belongs.
+func (p *parser) commandOrMisplaced(l words.Line) (any, error) {
+	misplaced := forKinds[l.First()] != nil && !p.declares(l.First()) && p.commandName(commandOf(l)) == ""
+	action, err := p.command(p.joinUnits(l, ""))
+	if err != nil && misplaced {
+		return nil, needsForBlock(l)
+	}
+	return action, err
 }
 
 // firstPeerWithout returns the first of some peers whose spec lacks a property, or "".

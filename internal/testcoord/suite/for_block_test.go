@@ -14,7 +14,7 @@ import (
 func parseFor(runner, src string) (*Suite, error) {
 	containers := slices.Concat(local, NetworkFaults, []Ability{CanOwnPorts, CanImage})
 	all := append(slices.Clone(runners),
-		Runner{Name: "pods", Can: containers}, Runner{Name: "docker", Can: append(slices.Clone(containers), CanReadImage)})
+		Runner{Name: "pods", Can: containers}, Runner{Name: "docker", Can: append(slices.Clone(containers), CanReadImage, CanConfigureImage)})
 	return Parse("x.lab", []byte(src), Options{Table: table(), Runners: all, Runner: runner})
 }
 

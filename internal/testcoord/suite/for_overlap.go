@@ -62,6 +62,9 @@ func settingsOf(s *program.Spec) map[string]blockSetting {
 	for _, v := range s.Versions {
 		all["program "+v.Name] = blockSetting{v.Start.String(), true}
 	}
+	if s.User != "" {
+		all["user"] = blockSetting{value: s.User}
+	}
 	if len(s.Ready) > 0 {
 		all["ready"] = blockSetting{value: fmt.Sprint(s.Ready)}
 	}

@@ -53,5 +53,8 @@ func Keywords() map[string][]string {
 	for _, word := range firstWords() {
 		forms[word] = phrase.Each(kinds[word].rows, func(r docRow) string { return r.line })
 	}
+	for word, k := range forKinds {
+		forms[word] = phrase.Each(k.rows, func(r docRow) string { return r.line })
+	}
 	return forms
 }

@@ -44,7 +44,7 @@ func (p *parser) codeAfter(before []command.Word) command.CodeExtent {
 		return command.NoCode
 	}
 	l = l.Part(0, name)
-	switch k := kinds[l.First()]; {
+	switch k := p.kindOf(l.First()); {
 	case l.Is(1, "="):
 		l = l.After(2)
 	case l.Is(0, "!"), l.Is(0, "?"):

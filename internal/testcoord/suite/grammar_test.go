@@ -16,7 +16,7 @@ import (
 func TestGrammarIsUpToDate(t *testing.T) {
 	t.Parallel()
 	grammar := strings.NewReplacer(
-		"FIRST_WORDS", strings.Join(firstWords(), "|"),
+		"FIRST_WORDS", strings.Join(append(firstWords(), forWords()...), "|"),
 		"LAB_VERBS", strings.Join(labVerbs(), "|"),
 		"RESERVED_WORDS", strings.Join(slices.DeleteFunc(slices.Clone(words.Reserved), isLineKeyword), "|"),
 		"INNER_WORDS", strings.Join(innerWords(), "|"),

@@ -93,6 +93,9 @@ func TestWordsAreNamesInsideLines(t *testing.T) {
 				if strings.Contains("\n"+lines, "\n"+word+" ") { // the name takes this line from its keyword
 					continue
 				}
+				if word == "once" && strings.HasPrefix(lines, "lab chaos") { // "at once" is always the option
+					continue
+				}
 				if got, err := read(word); err != nil || got != strings.ReplaceAll(plain, "xavier", word) {
 					t.Errorf("%s in %q: got %q, %v; want it like %q", word, header+lines, got, err, plain)
 				}

@@ -38,6 +38,18 @@ type docRow struct{ line, meaning string }
 // word, such as "kill".
 var kinds, labKinds = map[string]*lineKind{}, map[string]*lineKind{}
 
+// forKinds has the words that are keywords only in a "for" block. Elsewhere they are ordinary names,
+// as in "user init".
+var forKinds = map[string]*lineKind{}
+
+// kindOf returns the kind of the lines that begin with a word in the current scope, or nil.
+func (p *parser) kindOf(word string) *lineKind {
+	if p.scope != nil && p.scope.isForBlock() {
+		return cmp.Or(kinds[word], forKinds[word])
+	}
+	return kinds[word]
+}
+
 // parseAs parses a line of a kind. For "lab kill alice", l begins with "kill".
 func (p *parser) parseAs(k *lineKind, l words.Line) (any, error) {
 	cannot := p.need(l.Col(0), k.needs, !k.header)
@@ -51,6 +63,8 @@ func (p *parser) parseAs(k *lineKind, l words.Line) (any, error) {
 }
 
 func firstWords() []string { return slices.Sorted(maps.Keys(kinds)) }
+
+func forWords() []string { return slices.Sorted(maps.Keys(forKinds)) }
 
 func labVerbs() []string { return slices.Sorted(maps.Keys(labKinds)) }
 

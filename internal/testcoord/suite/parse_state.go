@@ -69,7 +69,7 @@ type parsedSoFar struct {
 // deferredChecks is the work that must wait until all lines have been read.
 type deferredChecks struct {
 	resolveForBlocks []func() // find the peers of "for" blocks
-	projectListings  []func() // list the paths of "files" lines, on which endChecks depend
+	preparations     []func() // the work that beforeEndChecks has queued
 	endChecks        []func() // the checks that atEnd has queued
 	kindCheckQueued  bool     // whether the check of the peers' programs is queued; it runs once
 	finished         bool     // whether Parse has returned

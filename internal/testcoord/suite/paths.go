@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 
 	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
@@ -37,7 +38,8 @@ func (p *parser) paths(l words.Line) (any, error) {
 // PathsFrom returns the "paths from" line that a copy of the suite in dir needs in order to find
 // the suite's files. It returns "" if the copy needs none.
 func (s *Suite) PathsFrom(dir string) string {
-	if len(s.Sources) == 1 && len(s.Files())+len(s.Copies)+len(s.Project) == 0 {
+	hasImageFiles := s.Program.Any(func(s *program.Spec) bool { return hasRelativeImage(s) || len(s.Mounts) > 0 })
+	if len(s.Sources) == 1 && !hasImageFiles && len(s.Files())+len(s.Copies)+len(s.Project) == 0 {
 		return ""
 	}
 	suiteDir, _ := filepath.Abs(s.Dir) // without a working directory, the suite could not be read

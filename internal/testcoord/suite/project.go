@@ -54,12 +54,12 @@ func (p *parser) files(l words.Line) error {
 		return nil
 	}
 	for _, w := range l.Words[1:] {
-		p.projectListings = append(p.projectListings, p.deferred(l, func() error {
+		p.beforeEndChecks(l, func() error {
 			if err := p.addToProject(w.Text); err != nil {
 				return words.ErrorAt(w.Col, "", "cannot copy %s: %v", w.Raw, err)
 			}
 			return nil
-		}))
+		})
 	}
 	return nil
 }

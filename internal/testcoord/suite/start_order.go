@@ -17,11 +17,13 @@ func init() {
 		docRow{"after WHO", "in a `for` block, waits for these peers to be ready whenever they start together"})
 	programKind("respawn", 1, "respawn 1s", (*parser).respawn,
 		docRow{"respawn D", "restarts a server that has exited on its own, after a delay"})
+	forKind("once", 0, "once", (*parser).once,
+		docRow{"once", "in a `for` block, runs a [job](servers.md#jobs), which is ready when it has exited with status 0"})
 }
 
 func (p *parser) after(l words.Line) error {
 	if !p.scope.isForBlock() {
-		return words.ErrorAt(l.Col(0), "", `"after" needs a "for" block: put this line between "for WHO" and "end"`)
+		return needsForBlock(l)
 	}
 	s := p.scope.spec
 	p.needAtEnd(l, CanAdd)
@@ -85,5 +87,35 @@ func (p *parser) respawn(l words.Line) error {
 		}
 		return nil
 	})
+	return nil
+}
+
+func (p *parser) once(l words.Line) error {
+	if err := cmp.Or(l.MustEndAt(1), p.scope.rejectDuplicate(l)); err != nil {
+		return err
+	}
+	p.scope.spec.Once = true
+	p.afterEndChecks(l, func() error { return p.checkJobs(l) })
+	return nil
+}
+
+// checkJobs returns an error if the rest of the header does not fit a "once" line. Jobs ignore the
+// lines for servers in a block that they share with servers.
+func (p *parser) checkJobs(l words.Line) error {
+	all := p.suite.Program
+	switch {
+	case len(p.errs) > 0: // a wrong line may have named the program
+		return nil
+	case all.Kind != program.Server:
+		return words.ErrorAt(l.Col(0), "", `"once" is supported only for servers, not for %s`, all.Kind)
+	case len(all.Clients(p.scope.peers)) > 0:
+		return words.ErrorAt(l.Col(0), "", `a client runs until the end; remove "once", or write "program" instead of "client"`)
+	}
+	for _, b := range p.forBlocks {
+		if len(all.Servers(b.peers)) == 0 && (b.spec.HasActions() || b.spec.Respawn > 0) {
+			return words.ErrorAt(l.Col(0), "",
+				`"once" excludes "ready", "command", "metrics" and "respawn"; remove them from the block in %s`, b.at)
+		}
+	}
 	return nil
 }
