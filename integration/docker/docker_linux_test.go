@@ -33,7 +33,7 @@ func TestDocker(t *testing.T) {
 		for name, test := range map[string]func(*testing.T){
 			"matrix": e.matrix, "names": e.names, "errors": e.errors, "desktop": e.desktop,
 			"built": e.built, "maelstrom": e.maelstrom, "explore": e.explore, "images": e.images,
-			"simulation": e.simulation,
+			"simulation": e.simulation, "probe": e.probe,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()

@@ -92,10 +92,22 @@ exec "$@"
 func (s *Sandbox) PostgresImage(t testing.TB) string {
 	t.Helper()
 	const data = "/var/lib/postgresql/data"
+	home, files := PostgresFiles(t)
+	return s.once(t, "registry.example/postgres:1", Contents{
+		Programs: []string{"sh", "sleep", "locale"}, Files: files, Volumes: []string{data},
+		Texts:      accounts("postgres", map[string]string{"/bin/docker-entrypoint.sh": postgresEntry}),
+		Entrypoint: []string{"docker-entrypoint.sh"}, Cmd: []string{"postgres"}, User: "postgres", StopSignal: "SIGINT",
+		Env: []string{"PATH=/bin:" + home + "/bin", "PGDATA=" + data},
+	})
+}
+
+// PostgresFiles returns the directory of the installed PostgreSQL, and the files that an image needs.
+func PostgresFiles(t testing.TB) (home string, files map[string]string) {
+	t.Helper()
 	homes, _ := filepath.Glob("/usr/lib/postgresql/*") // the pattern is valid
-	home := append(homes, "postgresql")[0]
+	home = append(homes, "postgresql")[0]
 	need.Programs(t, home+"/bin/postgres")
-	files := map[string]string{}
+	files = map[string]string{}
 	for _, name := range []string{"bin/postgres", "bin/initdb", "bin/psql", "bin/pg_isready", "lib/plpgsql.so", "lib/dict_snowball.so"} {
 		files[home+"/"+name] = home + "/" + name
 	}
@@ -107,10 +119,5 @@ func (s *Sandbox) PostgresImage(t testing.TB) string {
 			return err
 		}))
 	}
-	return s.once(t, "registry.example/postgres:1", Contents{
-		Programs: []string{"sh", "sleep", "locale"}, Files: files, Volumes: []string{data},
-		Texts:      accounts("postgres", map[string]string{"/bin/docker-entrypoint.sh": postgresEntry}),
-		Entrypoint: []string{"docker-entrypoint.sh"}, Cmd: []string{"postgres"}, User: "postgres", StopSignal: "SIGINT",
-		Env: []string{"PATH=/bin:" + home + "/bin", "PGDATA=" + data},
-	})
+	return home, files
 }

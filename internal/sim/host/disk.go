@@ -6,10 +6,58 @@ import (
 	"strings"
 	"time"
 
+	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/machine"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
+
+// disk returns a new disk for the machine of a peer, or for that of the coordinator.
+func (l *simulatedLab) disk(name string) *machine.Disk {
+	if i, ok := l.imageOf(name); ok {
+		return l.imageDisk(name, i)
+	}
+	d := machine.NewDisk(l.epoch)
+	d.MakeDir(sim.DataDir)
+	d.MakeDir(sim.MemoryDir)
+	d.WriteFile(machine.HostsFile, l.hosts)
+	l.applySuite(d, name)
+	if l.unmodified != nil && name != network.Outside {
+		d.Mount(l.unmodified.files)
+	}
+	return d
+}
+
+// applySuite gives a new disk its size, and the files that the suite copies.
+func (l *simulatedLab) applySuite(d *machine.Disk, name string) {
+	isPeer := name != network.Outside
+	if l.limits.Disk > 0 && isPeer {
+		d.SetSize(l.limits.Disk)
+	}
+	d.Spared = sim.MemoryDir // sync faults and corruption skip it
+	for _, f := range l.files {
+		if f.Peer == "" || f.Peer == name {
+			addFile(d, f)
+		}
+	}
+	for _, p := range l.project {
+		if isPeer && p.IsFor(name) {
+			d.AddTemplate(l.archives[p.Archive].template)
+		}
+	}
+}
+
+func addFile(d *machine.Disk, f sim.File) {
+	if f.IsMount || d.ImageRoot() != "" && !f.Mode.IsDir() {
+		d.Hide(f.Path)
+	}
+	if f.Mode.IsDir() {
+		d.MakeDir(f.Path)
+	} else {
+		d.WriteFile(f.Path, f.Data)
+	}
+	d.SetMode(f.Path, uint64(f.Mode.Perm()))
+}
 
 // controlDisk injects a disk fault into the machine m, or answers a question about its disk, at the
 // request of the simulated coordinator. That is our own code, so args needs no validation.
@@ -31,6 +79,8 @@ func controlDisk(w *machine.World, m *machine.Machine, how sim.Control, args str
 		writeAnswer(w, sim.DiskFile, (*crew.Damage)(damage))
 	case sim.SyncDisk:
 		m.SyncDisk()
+	case sim.SyncSetup:
+		m.SyncSetup()
 	}
 }
 

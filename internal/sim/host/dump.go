@@ -139,7 +139,7 @@ func (d *dumper) Called(p *machine.Process, thread int32, text string) {
 func (d *dumper) Crashed(p *machine.Process, signal string) {
 	state, how := dump.Killed, "killed by "+signal
 	if signal == "" {
-		if p.Client || p.ParentPID() != 1 { // for a command or a child, an exit code is an ordinary result
+		if p.Client || p.HasParent() { // for a command or a child, an exit code is an ordinary result
 			return
 		}
 		state, how = dump.Exited, "exited with an error"

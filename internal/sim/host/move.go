@@ -3,6 +3,7 @@ package host
 import (
 	"fmt"
 	"net/netip"
+	"strings"
 
 	"peerlab.example/peerlab/internal/sim/machine"
 )
@@ -11,7 +12,8 @@ import (
 func (l *simulatedLab) listHosts(address func(peer string) netip.Addr) {
 	l.hosts = fmt.Appendf(nil, "127.0.0.1 localhost\n%s coordinator\n%s bootstrap\n", coordinatorIP, bootstrapIP)
 	for _, name := range l.peers {
-		l.hosts = fmt.Appendf(l.hosts, "%s %s\n", address(name), name)
+		names := append([]string{name}, l.aliases[name]...)
+		l.hosts = fmt.Appendf(l.hosts, "%s %s\n", address(name), strings.Join(names, " "))
 	}
 }
 

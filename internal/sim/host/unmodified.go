@@ -95,9 +95,14 @@ func (u *unmodified) adapt(c *machine.Command, peer string) {
 		"PYTHONDONTWRITEBYTECODE": "1",
 	}
 	maps.Copy(env, c.Env)
-	start := slices.Clone(u.Commands[c.Args[0]])
-	if script := u.Scripts[c.Args[0]][peer]; script != "" {
+	c.Args, c.Env, c.SeesRealFiles = u.commandLine(c.Args, peer), env, true
+}
+
+// commandLine replaces the name of a program with the words that start it on a peer's machine.
+func (u *unmodified) commandLine(args []string, peer string) []string {
+	start := slices.Clone(u.Commands[args[0]])
+	if script := u.Scripts[args[0]][peer]; script != "" {
 		start[len(start)-1] = script
 	}
-	c.Args, c.Env, c.SeesRealFiles = slices.Concat(start, c.Args[1:]), env, true
+	return slices.Concat(start, args[1:])
 }

@@ -30,3 +30,10 @@ func (m machine) Corrupt(c crew.Corruption) (damage *crew.Damage) {
 	readAnswer(sim.DiskFile, &damage)
 	return damage
 }
+
+// NoteReady implements crew.ReadyObserver. It makes the first start of an image durable.
+func (m machine) NoteReady() {
+	if spec := m.all.spec; len(spec.Images) > 0 && spec.Program.Of(m.name).HasImage() {
+		ask(sim.SyncSetup, m.name, "")
+	}
+}

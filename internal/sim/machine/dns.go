@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"strings"
@@ -22,14 +23,14 @@ const HostsFile = "/etc/hosts"
 // hiddenPrefix begins each line of HostsFile that a fault hides.
 const hiddenPrefix = "#dns-fault "
 
-var nameServer = netip.MustParseAddrPort("127.0.0.1:53")
+var defaultNameServer = netip.MustParseAddrPort("127.0.0.1:53")
 
 // applyDNSFaults updates all machines after a change of the faults, and retries the queries that hang.
 func (w *World) applyDNSFaults() {
 	inUse := false
 	for _, m := range w.machines {
 		m.hideNames()
-		inUse = inUse || m.hasNameServer
+		inUse = inUse || m.nameServer.IsValid()
 	}
 	if !inUse {
 		return
@@ -58,7 +59,7 @@ func (m *Machine) dnsFaults(of netip.Addr) (faults []network.Fault) {
 
 // hideNames makes HostsFile agree with the faults. It keeps the lines that programs have added.
 func (m *Machine) hideNames() {
-	if !m.hasNameServer && !slices.ContainsFunc(m.world.faults, isDNSFault) {
+	if !m.nameServer.IsValid() && !slices.ContainsFunc(m.world.faults, isDNSFault) {
 		return
 	}
 	old, _ := m.readConfig(HostsFile)
@@ -71,9 +72,9 @@ func (m *Machine) hideNames() {
 	}
 	if string(hosts) != old {
 		m.replaceFile(HostsFile, hosts)
-		m.hasNameServer = true
+		m.nameServer = cmp.Or(m.nameServer, defaultNameServer)
 	}
-	if m.hasNameServer {
+	if m.nameServer.IsValid() {
 		m.configureResolver()
 	}
 }
@@ -147,7 +148,7 @@ func (s *Socket) askNameServer(p Packet) {
 	}
 	if reply, err := dnsReply(query, addr, len(faults) > 0); err == nil {
 		header := Header{Hops: defaultHops, Interface: Loopback}
-		w.sendPacket(event{kind: datagram, machine: m, from: nameServer, to: p.From, data: reply, header: header}, p.From)
+		w.sendPacket(event{kind: datagram, machine: m, from: m.nameServer, to: p.From, data: reply, header: header}, p.From)
 	}
 }
 

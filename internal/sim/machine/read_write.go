@@ -82,7 +82,7 @@ func (p *Process) write(f *File, b []byte, at int64) (int, Errno) {
 	switch {
 	case f.kind == terminal:
 		if w := p.world; w.Wrote != nil {
-			w.Wrote(w, p.first, b, f.stderr)
+			w.Wrote(w, p.outputOwner(f), b, f.stderr)
 		}
 		return len(b), 0
 	case f.kind == pipe:
@@ -102,11 +102,14 @@ func (p *Process) writeFile(f *File, b []byte, at int64) (int, Errno) {
 	if errno != 0 {
 		return 0, errno
 	}
-	length := p.writable(f.inode, at, int64(len(b))) // how many bytes fit on the disk
-	if length == 0 {
+	length := p.writable(f.inode, at, int64(len(b)))           // how many bytes fit on the disk
+	if length == 0 || f.isBytecode && length < int64(len(b)) { // Python ignores a short write
 		return 0, ENOSPC
 	}
 	f.write(b[:length], at)
+	if f.isBytecode {
+		f.writeBack(allBlocks)
+	}
 	p.Notify(f, Modified)
 	if f.Flags&Synced != 0 {
 		f.pendingFrom, f.pendingTo = at, at+length

@@ -15,8 +15,9 @@ const byDefault, notify = 0, 1
 // SignalInfo is a signal, and its cause as in siginfo_t.
 type SignalInfo struct {
 	Number, Code int32
-	PID          int32 // of the sender, or of the child that has changed
-	Status       int32 // the exit code of that child, or its signal
+	PID          int32  // of the sender, or of the child that has changed
+	User         uint32 // of that process
+	Status       int32  // the exit code of that child, or its signal
 }
 
 // Signal sends a signal, such as 15 for SIGTERM, to all processes in the tree of p: the one that
@@ -65,7 +66,7 @@ func (p *Process) SendSignal(pid, s int32) (fatal bool, errno Errno) {
 	errno = ESRCH
 	for _, to := range p.Machine.Processes() {
 		if p.selects(pid, to) {
-			to.signal(SignalInfo{Number: s, PID: p.PID()})
+			to.signal(SignalInfo{Number: s, PID: p.PID(), User: p.RealUser()})
 			errno = 0
 		}
 	}

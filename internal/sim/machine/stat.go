@@ -19,7 +19,7 @@ type fileTimes struct{ accessed, modified, changed int64 }
 // createdAt returns the times of a new inode.
 func createdAt(now int64) fileTimes { return fileTimes{now, now, now} }
 
-// Owner is the ID of the only user, and of that user's group.
+// Owner is the ID of the only user of a machine without an image, and of that user's group.
 const Owner = 1
 
 // The values of Stat.Type.

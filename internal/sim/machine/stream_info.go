@@ -78,3 +78,11 @@ func (s *Socket) PeerPID() int32 {
 	}
 	return s.other.process.PID()
 }
+
+// User returns the effective user of the process that has the socket open.
+func (s *Socket) User() uint32 {
+	if s.process == nil {
+		return s.machine.Disk.user
+	}
+	return s.process.Credentials().User.Effective
+}

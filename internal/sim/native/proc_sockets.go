@@ -21,7 +21,7 @@ func tcpTable(family uint16) func(*Process) string {
 		text := "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n"
 		for i, s := range p.tcpSockets(family) {
 			text += fmt.Sprintf("%4d: %s %s %02X 00000000:00000000 00:00000000 00000000 %5d 0 %d 1 0\n",
-				i, hexAddress(family, s.Local()), hexAddress(family, s.Remote()), s.Info().State, machine.Owner, s.Inode)
+				i, hexAddress(family, s.Local()), hexAddress(family, s.Remote()), s.Info().State, s.User(), s.Inode)
 		}
 		return text
 	}

@@ -76,11 +76,12 @@ func (p *Process) stat(f *machine.File) unix.Stat_t {
 	return s
 }
 
-var socketStat = machine.Stat{Type: machine.TypeSocket, Mode: 0o777, Links: 1, User: machine.Owner, Group: machine.Owner}
+var socketStat = machine.Stat{Type: machine.TypeSocket, Mode: 0o777, Links: 1}
 
 func (p *Process) statOpen(fd uint64) unix.Stat_t {
 	if p.isSocket(fd) {
 		s := linuxStat(socketStat)
+		s.Uid, s.Gid = p.Credentials().User.Effective, p.Credentials().Group.Effective
 		s.Dev, s.Ino = socketDevice, uint64(p.socket(fd).Inode)
 		return s
 	}

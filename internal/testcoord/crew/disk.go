@@ -25,6 +25,15 @@ type SimulatedDisk interface {
 	SyncDisk()
 }
 
+// ReadyObserver is a Machine that is told each time its peer has become ready.
+type ReadyObserver interface{ NoteReady() }
+
+func noteReady(m Machine) {
+	if observer, ok := m.(ReadyObserver); ok {
+		observer.NoteReady()
+	}
+}
+
 // FaultySyncs counts the syncs of a machine that have failed, and those that were slow.
 type FaultySyncs struct{ Failed, Delayed int }
 

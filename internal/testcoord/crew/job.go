@@ -39,6 +39,7 @@ func (c *Crew) awaitJob(ctx context.Context, i *instance) error {
 		if i.endedBy != jobDone {
 			return endedError{i}
 		}
+		noteReady(i.peer.machine)
 		return nil
 	case <-ctx.Done():
 		return context.Cause(ctx)

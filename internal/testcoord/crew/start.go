@@ -203,6 +203,7 @@ func (c *Crew) awaitReady(ctx context.Context, i *instance) error {
 		}
 		return &record.Verdict{Summary: i.peer.Name + " is not ready: " + err.Error(), Kind: notReady, Details: details}
 	}
+	noteReady(i.peer.machine)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !attaches && !isClosed(i.ended) {

@@ -1,0 +1,2 @@
+// Package images tests container images on simulated machines. It needs no Docker.
+package images
