@@ -15,6 +15,7 @@ import (
 	"peerlab.example/peerlab/integration/program"
 	"peerlab.example/peerlab/integration/sandbox"
 	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testkit/testimage"
 )
 
 // engine is a Docker engine that all tests share.
@@ -33,7 +34,7 @@ func TestDocker(t *testing.T) {
 		for name, test := range map[string]func(*testing.T){
 			"matrix": e.matrix, "names": e.names, "errors": e.errors, "desktop": e.desktop,
 			"built": e.built, "maelstrom": e.maelstrom, "explore": e.explore, "images": e.images,
-			"simulation": e.simulation, "probe": e.probe,
+			"simulation": e.simulation, "archive": e.archive, "probe": e.probe,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
@@ -132,6 +133,14 @@ func (e *engine) images(t *testing.T) {
 	released := write(t, "released.lab", "program /app/serve\ncommand sh = sh -c\npeers bob\nbob sh 'test -e serve'\n")
 	exits(t, e.run(t, "peerlab", e.SettingsImage(t), released), 1,
 		"--image does not use the HEALTHCHECK, STOPSIGNAL, USER and WORKDIR .*: image registry.example/settings:1")
+}
+
+// archive runs a saved image that the engine does not have.
+func (e *engine) archive(t *testing.T) {
+	file := write(t, "saved.lab", "peers bob\nimage ./a.tar\ncommand id = id -u\nbob id\nexpect bob output = 7\n")
+	testimage.Write(t, filepath.Join(filepath.Dir(file), "a.tar"),
+		testimage.Contents{Programs: []string{"id", "sleep"}, Cmd: []string{"sleep", "999"}, User: "7"})
+	exits(t, e.Command(t.Context(), "peerlab", "run", "--runner", "docker", file), 0, "loading the image ./a.tar", `(?m)^PASS`)
 }
 
 // names runs peers whose names are unusual for hosts, in two runs at once.

@@ -19,6 +19,8 @@ type Settings struct {
 	// were compiled again for the simulation, and those that ran as they are.
 	Rebuilt    []string `json:"rebuilt,omitempty"`
 	Unmodified []string `json:"unmodified,omitempty"`
+	// Images has the digest of each simulated image's configuration, by its name in the suite.
+	Images map[string]string `json:"images,omitempty"`
 	// Deterministic is set if the simulation can reproduce a seed.
 	Deterministic bool `json:"deterministic,omitempty"`
 	// Verify is set with --verify, and Race if the peers run with the race detector.
@@ -72,6 +74,9 @@ func (s Settings) List() (all []Setting) {
 	}
 	if all = append(all, s.OfEngine()...); s.Engine == "" && s.Mode == "fast" {
 		all = append(all, Setting{"limits", "shared package variables, no power loss"})
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Images)) {
+		all = append(all, Setting{"image " + name, s.Images[name]})
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Params)) {
 		all = append(all, Setting{"param " + name, s.Params[name]})

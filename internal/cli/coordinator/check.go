@@ -94,8 +94,7 @@ func checkComputer(std cmdline.Stdio, r runnerInfo, s *suite.Suite) error {
 		return nil
 	}
 	if err := checker.CheckComputer(s); err != nil {
-		_, _ = fmt.Fprintf(std.Err, "%s: %v\n", s.File, err)
-		return invalidSuitesError{{s.File, err}}.orNil()
+		return invalidSuitesError{reportInvalid(std, s, err)}
 	}
 	return nil
 }

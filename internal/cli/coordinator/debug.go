@@ -51,6 +51,9 @@ func newDebug(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 				return err
 			}
 			defer debugger.Close()
+			if err := loadImages(cmd.Context(), std, debugger, testSuite); err != nil {
+				return err
+			}
 			const firstRound = 1
 			job := &lab.Job{Setup: &f.Setup, Suite: testSuite, Seed: f.seedOf(testSuite, firstRound), Out: std.Out}
 			return debugJob(cmd.Context(), debugger, job)

@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -44,7 +45,7 @@ func (e invalidSuitesError) orNil() error {
 
 // runnableSuites returns the suites to run, and the invalid ones. If any is invalid, the others run
 // only with --keep-going.
-func (s *session) runnableSuites(paths []string) ([]*suite.Suite, invalidSuitesError, error) {
+func (s *session) runnableSuites(ctx context.Context, paths []string) ([]*suite.Suite, invalidSuitesError, error) {
 	suites, err := s.parse(paths)
 	invalid, ok := errors.AsType[invalidSuitesError](err)
 	if err != nil && !ok {
@@ -60,10 +61,20 @@ func (s *session) runnableSuites(paths []string) ([]*suite.Suite, invalidSuitesE
 	if len(invalid) > 0 && !s.flags.KeepGoing {
 		return nil, invalid, nil
 	}
-	lacksProgram := func(testSuite *suite.Suite) bool {
-		return slices.ContainsFunc(missing, func(w invalidSuite) bool { return w.file == testSuite.File })
+	suites = slices.DeleteFunc(suites, missing.has)
+	err = s.reloadImages(ctx, suites)
+	unloaded, ok := errors.AsType[invalidSuitesError](err)
+	if err != nil && !ok {
+		return nil, nil, err
 	}
-	return slices.DeleteFunc(suites, lacksProgram), invalid, nil
+	if ok && !s.flags.KeepGoing {
+		return nil, unloaded, nil
+	}
+	return slices.DeleteFunc(suites, unloaded.has), append(invalid, unloaded...), nil
+}
+
+func (e invalidSuitesError) has(testSuite *suite.Suite) bool {
+	return slices.ContainsFunc(e, func(w invalidSuite) bool { return w.file == testSuite.File })
 }
 
 // placeholderSuites returns an empty suite for each invalid one, to give it a name in reports.

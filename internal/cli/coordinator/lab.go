@@ -139,6 +139,9 @@ func (s *session) lab(ctx context.Context, std cmdline.Stdio, file string, src [
 	if err == nil {
 		err = findPrograms(s.std, f.runner, suites)
 	}
+	if err == nil {
+		err = loadImages(ctx, s.std, f.runner, suites...)
+	}
 	if err != nil {
 		return err
 	}

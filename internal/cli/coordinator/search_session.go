@@ -61,9 +61,9 @@ func (f *searchSession) checkRunner(cmd *cobra.Command) error {
 	return f.real.checkFlags(cmd, &f.explore.Jobs)
 }
 
-// readSuite parses a suite with these params for the chosen runner.
+// readSuite parses a suite with these params for the chosen runner, and loads its images.
 func (f *searchSession) readSuite(
-	std cmdline.Stdio, apps []func() app.App, file string, params map[string]string,
+	ctx context.Context, std cmdline.Stdio, apps []func() app.App, file string, params map[string]string,
 ) (*suite.Suite, error) {
 	f.setup.Suites.Outputs = append(f.setup.Suites.Outputs, f.dir, f.out, f.merge)
 	f.real.Suites.Outputs = f.setup.Suites.Outputs
@@ -72,7 +72,11 @@ func (f *searchSession) readSuite(
 	}
 	// --near, the base directory of the suite's programs, is parsed into f.real for all runners.
 	f.setup.Suites.Near = f.real.Suites.Near
-	return f.readSimSuite(std, apps, file, params)
+	testSuite, err := f.readSimSuite(std, apps, file, params)
+	if err != nil {
+		return nil, err
+	}
+	return testSuite, loadImages(ctx, std, &f.Simulator, testSuite)
 }
 
 // specAndRunFunc returns the spec of a suite (all that a worker needs to run it), and the function

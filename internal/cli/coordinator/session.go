@@ -142,7 +142,7 @@ func (s *session) runOnce(ctx context.Context, paths []string) error {
 		return err
 	}
 	defer f.github.begin(s.std.Out)()
-	suites, invalid, err := s.runnableSuites(paths)
+	suites, invalid, err := s.runnableSuites(ctx, paths)
 	if err != nil {
 		return err
 	}

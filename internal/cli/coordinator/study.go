@@ -52,7 +52,7 @@ func newStudy(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 			if err := f.checkFlags(cmd, cmdline.NoticePrinter(std.Err)); err != nil {
 				return err
 			}
-			if err := f.prepare(std, apps, args[0]); err != nil {
+			if err := f.prepare(cmd.Context(), std, apps, args[0]); err != nil {
 				return err
 			}
 			return f.withRunner(cmd.Context(), std, f.study)
@@ -108,7 +108,7 @@ func (f *studyCommand) checkFlags(cmd *cobra.Command, say func(string, ...any)) 
 }
 
 // prepare reads the suite for each point, so that a mistake shows before the first run.
-func (f *studyCommand) prepare(std cmdline.Stdio, apps []func() app.App, file string) error {
+func (f *studyCommand) prepare(ctx context.Context, std cmdline.Stdio, apps []func() app.App, file string) error {
 	g := f.grid
 	f.setup.ReadsEvents = f.dir != "" // --report saves the events
 	var runners []explore.Runner
@@ -117,7 +117,7 @@ func (f *studyCommand) prepare(std cmdline.Stdio, apps []func() app.App, file st
 		for i, a := range g.Axes {
 			set[a.Name] = values[i]
 		}
-		testSuite, err := f.readSuite(std, apps, file, set)
+		testSuite, err := f.readSuite(ctx, std, apps, file, set)
 		if err != nil {
 			_, _ = fmt.Fprintln(std.Err, "while reading the suite with", phrase.Clean(report.Label(g.Axes, values)))
 			return err
@@ -188,13 +188,15 @@ func (f *studyCommand) debugHintAt(point int, seed uint64) []string {
 }
 
 // commonSettings returns the settings with only the params that all points share, and with the
-// programs of all points.
+// programs and images of all points.
 func (f *studyCommand) commonSettings() record.Settings {
 	common := settingsOf(f.chosenRunner(), f.grid.Points[0].Suite)
+	common.Images = map[string]string{}
 	for _, point := range f.grid.Points {
 		own := settingsOf(f.chosenRunner(), point.Suite)
 		common.Rebuilt = append(common.Rebuilt, phrase.Without(own.Rebuilt, common.Rebuilt)...)
 		common.Unmodified = append(common.Unmodified, phrase.Without(own.Unmodified, common.Unmodified)...)
+		maps.Copy(common.Images, own.Images)
 		maps.DeleteFunc(common.Params, func(name, value string) bool { return own.Params[name] != value })
 	}
 	return common

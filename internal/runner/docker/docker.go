@@ -29,6 +29,7 @@ const Name = "docker"
 type Runner struct {
 	*supervised.Containers // embeds runner.Remote, which has Advertise and Bootstrap
 	supervisorFlag         string
+	loaded                 sync.Map // the engine's ID of each savedImage
 
 	preparing sync.Mutex // held by prepare, which sets the fields below
 	engine    *engine

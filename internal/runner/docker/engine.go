@@ -15,7 +15,7 @@ import (
 	"peerlab.example/peerlab/internal/runner"
 )
 
-// commandTimeout limits all commands except "pull".
+// commandTimeout limits all commands except "pull" and "load".
 const commandTimeout = 2 * time.Minute
 
 // sayFunc prints a note for the user.

@@ -3,7 +3,6 @@ package sim
 import (
 	"slices"
 
-	"peerlab.example/peerlab/internal/runner/image"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -16,7 +15,7 @@ import (
 func (s *Simulator) parseForMachines(file string, src []byte, o suite.Options, e sim.Engine) (*suite.Suite, suite.Runner, error) {
 	r := s.abilities(e)
 	of, err := suite.Parse(file, src, With(o, r))
-	namesFile := func(peer string) bool { return image.IsFile(of.Program.Of(peer).Image) }
+	namesFile := func(peer string) bool { return imageRef(of, peer).File != "" }
 	if e != sim.NativeMachines || s.inTest() || err == nil && !slices.ContainsFunc(of.Peers, namesFile) {
 		return of, r, err
 	}

@@ -121,7 +121,7 @@ func (p *Built) touch() { _ = os.Chtimes(p.dir(), time.Time{}, time.Now()) }
 func (p *Built) Close() {
 	p.touch()
 	_ = p.used.Close()
-	p.builder.prune(context.Background(), p.builder.limit())
+	p.builder.prune(context.Background(), p.builder.MaxBytes())
 }
 
 // hold locks the directory of a file, so that no process deletes it until the result is closed. It
@@ -155,7 +155,7 @@ func (b Builder) Put(ctx context.Context, t Target, sum string, read func() ([]b
 		p.Close()
 		return nil, err
 	}
-	b.prune(ctx, b.limit())
+	b.prune(ctx, b.MaxBytes())
 	return p, nil
 }
 
@@ -202,7 +202,7 @@ func (p *Built) Compiled(ctx context.Context, note string) (string, error) {
 	if err != nil {
 		return "", unwritable(err)
 	}
-	p.builder.prune(ctx, p.builder.limit())
+	p.builder.prune(ctx, p.builder.MaxBytes())
 	p.builder.say("%s", note)
 	return dir, nil
 }

@@ -28,7 +28,8 @@ const (
 	unlockedFor = 2 * time.Hour
 )
 
-func (b Builder) limit() int64 { return cmp.Or(b.Limit, defaultLimit) }
+// MaxBytes returns the size limit of the cache.
+func (b Builder) MaxBytes() int64 { return cmp.Or(b.Limit, defaultLimit) }
 
 // parseLimit converts the value of limitEnv to bytes. It returns 0 if the value is empty.
 func parseLimit(text string) (int64, error) {

@@ -32,7 +32,7 @@ type ProjectPath struct {
 
 	byName  map[string]int // indexes in Entries
 	bytes   int64
-	outputs []string // see Options.Outputs
+	omitted []string // Options.Outputs, and the files of images
 }
 
 func (pp *ProjectPath) isFor(peer string) bool {
@@ -90,7 +90,8 @@ func (p *parser) addProjectPath(name string, peers []string) error {
 			`for a project above that, begin the suite with "paths from .."`)
 	}
 	from, _ := filepath.Abs(filepath.Join(p.currentDir(), name)) // without a working directory, nothing is found
-	added := &ProjectPath{Name: path.Clean(filepath.ToSlash(name)), From: from, Peers: peers, outputs: p.Outputs}
+	added := &ProjectPath{Name: path.Clean(filepath.ToSlash(name)), From: from, Peers: peers}
+	added.omitted = slices.Concat(p.Outputs, p.suite.ImageFiles())
 	if err := added.list(); err != nil {
 		return err
 	}

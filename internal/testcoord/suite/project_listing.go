@@ -51,7 +51,7 @@ func (s *Suite) WithCurrentProject() (*Suite, error) {
 	current := *s
 	current.Project = nil
 	for _, old := range s.Project {
-		pp := &ProjectPath{Name: old.Name, From: old.From, Peers: old.Peers, outputs: old.outputs}
+		pp := &ProjectPath{Name: old.Name, From: old.From, Peers: old.Peers, omitted: old.omitted}
 		if err := pp.list(); err != nil {
 			return nil, fmt.Errorf("cannot copy %s: %w", pp.Name, err)
 		}
@@ -67,14 +67,14 @@ func (s *Suite) ProjectChanged() bool {
 	return err != nil || !slices.EqualFunc(s.Project, current.Project, sameVersion)
 }
 
-// list finds the entries, except for the outputs of the run.
+// list finds the entries, except for the outputs of the run and its images.
 func (pp *ProjectPath) list() error {
 	if isAbsent(pp.From) {
 		return fmt.Errorf("there is no file or directory %s", pp.From)
 	}
 	var skipped []fs.FileInfo
-	for _, output := range pp.outputs {
-		if info, err := os.Stat(output); err == nil {
+	for _, file := range pp.omitted {
+		if info, err := os.Stat(file); err == nil {
 			skipped = append(skipped, info)
 		}
 	}
@@ -85,7 +85,7 @@ func (pp *ProjectPath) list() error {
 	return err
 }
 
-// add adds a file, or a directory with its contents. skipped has the outputs of the run, and the
+// add adds a file, or a directory with its contents. skipped has the omitted files, and the
 // enclosing directories, to which a link may lead back.
 func (l projectListing) add(from, name string, skipped []fs.FileInfo) error {
 	file, err := os.Open(from) // so that "check" finds an unreadable file

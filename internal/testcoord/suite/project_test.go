@@ -44,6 +44,20 @@ func TestProjectFiles(t *testing.T) {
 	}
 }
 
+func TestProjectOmitsImages(t *testing.T) {
+	t.Parallel()
+	dir := dirWith(t, "a.tar other.tar sub/layout/index.json")
+	testfile.Write(t, dir+"/sub/bob.lab", "for bob\nimage ./layout\nend\n")
+	s, err := parseProject(dir, "files .\nfor alice\nimage ./a.tar\nend\ninclude sub/bob.lab")
+	if err != nil {
+		t.Fatal(err)
+	}
+	names := phrase.Each(s.CopiesOf("alice"), func(e Entry) string { return e.Name })
+	if got, want := strings.Join(names, " "), "other.tar sub sub/bob.lab"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestArgumentsReferToTheProjectsCopy(t *testing.T) {
 	t.Parallel()
 	const line = "python3 main.py --conf=./a.conf"

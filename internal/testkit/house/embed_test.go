@@ -47,6 +47,27 @@ func TestGuestIsLight(t *testing.T) {
 		"github.com/google/nftables", "github.com/vishvananda/netlink")
 }
 
+// TestOnlyCommandLineReadsImages checks that services, guests and workers do not link the libraries
+// that read and pull images. Each first build of a simulation would compile them again.
+func TestOnlyCommandLineReadsImages(t *testing.T) {
+	libraries := []string{"github.com/google/go-containerregistry", "github.com/docker/", "github.com/klauspost/"}
+	linksNone(t, modulePath+"/peer", libraries...)
+	linksNone(t, modulePath+"/internal/sim/...", libraries...)
+	for name, env := range map[string]map[string]string{
+		"worker":       {"GOFLAGS": "-tags=peerlab_seeded"},
+		"native guest": {"GOFLAGS": "-tags=peerlab_native,peerlab_machines", "GOOS": "linux", "GOARCH": "amd64"},
+		"WebAssembly":  {"GOOS": "wasip1", "GOARCH": "wasm"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for key, value := range env {
+				t.Setenv(key, value)
+			}
+			linksNone(t, modulePath, libraries...)
+			linksNone(t, modulePath+"/labtest", libraries...)
+		})
+	}
+}
+
 // linksNone checks that a package needs no package whose path begins with one of the prefixes.
 func linksNone(t *testing.T, path string, prefixes ...string) {
 	t.Helper()
