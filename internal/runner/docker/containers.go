@@ -110,8 +110,16 @@ func (c *containers) fillSharedVolume(ctx context.Context, secrets map[string][]
 
 // start starts the container of the peer with an index.
 func (c *containers) start(ctx context.Context, index int, peer string, args []string) error {
+	program := c.job.Suite.Program.Of(peer)
+	flags, mounted, err := prepareMounts(program.Mounts)
+	if err != nil {
+		return err
+	}
+	for _, alias := range program.Aliases {
+		flags = append(flags, "--network-alias", alias)
+	}
 	rights := []string{"--user", unprivileged, "--cap-drop=ALL", "--security-opt=no-new-privileges"}
-	if program := c.job.Suite.Program.Of(peer); program.IsServer() {
+	if program.IsServer() {
 		rights = []string{"--user=0:0", "--cap-add=NET_ADMIN"}
 	} else if program.HasImage() { // the supervisor changes to its USER
 		rights = []string{"--user=0:0"}
@@ -120,11 +128,14 @@ func (c *containers) start(ctx context.Context, index int, peer string, args []s
 	// resolve to its address, for example if it is "localhost". The second name begins with a
 	// digit, so no peer can have it.
 	name, host := c.nameOf(peer), strconv.Itoa(index)+"-peerlab"
-	err := c.engine.mutate(ctx, nil, slices.Concat(c.createArgs(name, ",readonly"), rights, []string{
+	err = c.engine.mutate(ctx, nil, slices.Concat(c.createArgs(name, ",readonly"), rights, flags, []string{
 		"--network", c.claim.name, "--hostname", peer, "--network-alias", peer, "--network-alias", host,
 		"--init=false", "--no-healthcheck", "--", c.imageOf(peer),
 		"peer", "--name", peer, "--listen", host + ":7800", "--gossip", host + ":7946", "--data", dataDir,
 	}, args)...)
+	if err == nil && len(program.Mounts) > 0 {
+		err = c.engine.mutate(ctx, mounted, "container", "cp", "-", name+":/")
+	}
 	if err == nil {
 		err = c.engine.mutate(ctx, dataArchive(), "container", "cp", "-", name+":/")
 	}

@@ -43,7 +43,7 @@ type Runner struct {
 // About describes the runner.
 func (*Runner) About() suite.Runner {
 	return suite.Runner{
-		Name: Name, Can: append(slices.Clone(supervised.Can), suite.CanReadImage),
+		Name: Name, Can: append(slices.Clone(supervised.Can), suite.CanReadImage, suite.CanConfigureImage),
 		MaxPeers: 1000, // a network of Docker is a Linux bridge, which has 1023 ports
 		Why: map[suite.Ability]string{
 			"":               "because its peers run in containers", // the default reason

@@ -13,6 +13,7 @@ import (
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
@@ -29,6 +30,9 @@ func (all *machines) prepare(ctx context.Context) error {
 		}
 		if request.GetImage() != nil && !m.prepared.GetRunsImage() {
 			return errors.New(`its supervisor is an older peerlab, which does not support "image"; upgrade it`)
+		}
+		for _, name := range phrase.Only(request.GetImage().GetLocalNames(), m.prepared.GetHiddenNames()) {
+			all.job.Book.Write(record.Change{Warning: suite.HiddenFile(m.name, name)})
 		}
 		if request.GetLinks() != "" && !m.prepared.GetHasLinks() {
 			return errors.New(`its supervisor is an older peerlab, which does not support "link"; upgrade it`)
@@ -85,6 +89,9 @@ func (all *machines) sharedPeersRequest() *supervisorv1.SetPeersRequest {
 		if hostname := m.hello.GetHostname(); hostname != "" && hostname != name {
 			r.Hostnames[hostname] = name
 		}
+		for _, alias := range all.job.Suite.Program.Of(name).Aliases {
+			r.Hostnames[alias] = name
+		}
 		for _, host := range m.hello.GetOtherHosts() {
 			if _, taken := r.OtherHosts[host]; taken {
 				ambiguous = append(ambiguous, host)
@@ -105,9 +112,14 @@ func (m *machine) image() *supervisorv1.Image {
 	if !ok {
 		return nil
 	}
+	var mounts []string
+	for _, mount := range program.Mounts {
+		mounts = append(mounts, mount.Target)
+	}
 	return &supervisorv1.Image{
-		User: image.User, UserFile: image.UserFile, Home: image.Home,
+		User: cmp.Or(program.User, image.User), UserFile: image.UserFile, Home: image.Home,
 		StopSignal: cmp.Or(program.StopSignal, image.StopSignal),
+		Mounts:     mounts, LocalNames: m.all.job.Suite.LocalNames(m.name),
 	}
 }
 

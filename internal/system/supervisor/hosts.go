@@ -41,6 +41,17 @@ func (m *machine) keepHosts(addresses map[string]string) error {
 	return nil
 }
 
+// hasHost reports whether the hosts file maps a name to an address.
+func hasHost(address, name string) bool {
+	text, _ := os.ReadFile(hostsFile) // keepHosts reports the error
+	for line := range strings.Lines(string(text)) {
+		if f := strings.Fields(line); slices.Contains(f, name) && f[0] == address {
+			return true
+		}
+	}
+	return false
+}
+
 // addHosts appends lines to the hosts file, unless it has them.
 func addHosts(lines []byte) error {
 	if text, _ := os.ReadFile(hostsFile); bytes.Contains(text, lines) {

@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/user"
+	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -50,7 +53,20 @@ func newImage(asked *supervisorv1.Image) (i *imageSettings, err error) {
 	if root, _ := findAccount("0"); os.Getenv("HOME") != root.Home {
 		i.Home = os.Getenv("HOME")
 	}
+	for _, mount := range asked.GetMounts() {
+		if err := i.chownAll(mount); err != nil {
+			return nil, fmt.Errorf("mount at %s: %w", mount, err)
+		}
+	}
 	return i, nil
+}
+
+// existing returns those of some paths that exist. They are relative to the WORKDIR.
+func existing(paths []string) []string {
+	return slices.DeleteFunc(slices.Clone(paths), func(path string) bool {
+		_, err := os.Stat(path)
+		return err != nil
+	})
 }
 
 // findAccount looks up "USER" or "USER:GROUP" as engines do. A number needs no entry in /etc/passwd.
@@ -120,4 +136,11 @@ func (i *imageSettings) chown(path string) error {
 		return nil
 	}
 	return os.Lchown(path, i.ID, i.Group)
+}
+
+// chownAll is like chown, but includes all that a directory has.
+func (i *imageSettings) chownAll(root string) error {
+	return filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
+		return cmp.Or(err, i.chown(path))
+	})
 }

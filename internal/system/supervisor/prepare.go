@@ -52,6 +52,7 @@ func (m *machine) SetPeers(_ context.Context, r *supervisorv1.SetPeersRequest) (
 		}
 	}
 	if m.Container {
+		answer.HiddenNames = existing(r.GetImage().GetLocalNames())
 		err = m.prepareContainer(r)
 	}
 	return answer, err
@@ -96,6 +97,10 @@ func (m *machine) prepareContainer(r *supervisorv1.SetPeersRequest) (err error) 
 	}
 	m.noProxyEnv = withoutProxy(hosts) // requests to peers must bypass any proxy
 	if r.GetKernel() || r.GetImage() != nil {
+		// With a second line for the own name, "hostname -i" would print the address twice.
+		if own := m.Hello.GetHostname(); hasHost(addressByName[own], own) {
+			delete(addressByName, own)
+		}
 		err = m.keepHosts(addressByName) // in /etc/hosts
 	}
 	if err == nil && r.GetImage() != nil {

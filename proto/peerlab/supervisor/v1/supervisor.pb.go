@@ -1679,8 +1679,10 @@ type SetPeersResponse struct {
 	HasLinks bool `protobuf:"varint,4,opt,name=has_links,json=hasLinks,proto3" json:"has_links,omitempty"`
 	// Whether it knows the faults "unreachable" and "reset".
 	HasSocketErrors bool `protobuf:"varint,5,opt,name=has_socket_errors,json=hasSocketErrors,proto3" json:"has_socket_errors,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Those of Image.local_names that the image has too.
+	HiddenNames   []string `protobuf:"bytes,6,rep,name=hidden_names,json=hiddenNames,proto3" json:"hidden_names,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SetPeersResponse) Reset() {
@@ -1748,6 +1750,13 @@ func (x *SetPeersResponse) GetHasSocketErrors() bool {
 	return false
 }
 
+func (x *SetPeersResponse) GetHiddenNames() []string {
+	if x != nil {
+		return x.HiddenNames
+	}
+	return nil
+}
+
 // Image has the settings of an image that do not reach the supervisor by themselves.
 type Image struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1757,7 +1766,11 @@ type Image struct {
 	// The file that "peerlab note-user" has written. It replaces user.
 	UserFile string `protobuf:"bytes,3,opt,name=user_file,json=userFile,proto3" json:"user_file,omitempty"`
 	// The image's ENV HOME, or empty if it has none or the runner cannot see it.
-	Home          string `protobuf:"bytes,4,opt,name=home,proto3" json:"home,omitempty"`
+	Home string `protobuf:"bytes,4,opt,name=home,proto3" json:"home,omitempty"`
+	// The paths at which the runner has put copies for "mount" lines. The user becomes their owner.
+	Mounts []string `protobuf:"bytes,5,rep,name=mounts,proto3" json:"mounts,omitempty"`
+	// Paths, relative to WORKDIR, for which the peer gets files from the suite's directory.
+	LocalNames    []string `protobuf:"bytes,6,rep,name=local_names,json=localNames,proto3" json:"local_names,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1818,6 +1831,20 @@ func (x *Image) GetHome() string {
 		return x.Home
 	}
 	return ""
+}
+
+func (x *Image) GetMounts() []string {
+	if x != nil {
+		return x.Mounts
+	}
+	return nil
+}
+
+func (x *Image) GetLocalNames() []string {
+	if x != nil {
+		return x.LocalNames
+	}
+	return nil
 }
 
 type SetFaultsRequest struct {
@@ -2014,24 +2041,28 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a<\n" +
 	"\x0eHostnamesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa1\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc4\x02\n" +
 	"\x10SetPeersResponse\x12!\n" +
 	"\fcannot_delay\x18\x01 \x01(\tR\vcannotDelay\x12H\n" +
 	"\x05lacks\x18\x02 \x03(\v22.peerlab.supervisor.v1.SetPeersResponse.LacksEntryR\x05lacks\x12\x1d\n" +
 	"\n" +
 	"runs_image\x18\x03 \x01(\bR\trunsImage\x12\x1b\n" +
 	"\thas_links\x18\x04 \x01(\bR\bhasLinks\x12*\n" +
-	"\x11has_socket_errors\x18\x05 \x01(\bR\x0fhasSocketErrors\x1a8\n" +
+	"\x11has_socket_errors\x18\x05 \x01(\bR\x0fhasSocketErrors\x12!\n" +
+	"\fhidden_names\x18\x06 \x03(\tR\vhiddenNames\x1a8\n" +
 	"\n" +
 	"LacksEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"m\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa6\x01\n" +
 	"\x05Image\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x1f\n" +
 	"\vstop_signal\x18\x02 \x01(\tR\n" +
 	"stopSignal\x12\x1b\n" +
 	"\tuser_file\x18\x03 \x01(\tR\buserFile\x12\x12\n" +
-	"\x04home\x18\x04 \x01(\tR\x04home\"(\n" +
+	"\x04home\x18\x04 \x01(\tR\x04home\x12\x16\n" +
+	"\x06mounts\x18\x05 \x03(\tR\x06mounts\x12\x1f\n" +
+	"\vlocal_names\x18\x06 \x03(\tR\n" +
+	"localNames\"(\n" +
 	"\x10SetFaultsRequest\x12\x14\n" +
 	"\x05rules\x18\x01 \x03(\tR\x05rules\"\x13\n" +
 	"\x11SetFaultsResponse*S\n" +
