@@ -1,8 +1,11 @@
 package sim
 
 import (
+	"os"
+	"path"
 	"slices"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -22,4 +25,14 @@ func (s *Simulator) parseForMachines(file string, src []byte, o suite.Options, e
 	r.Can = append(r.Can, suite.CanImage, suite.CanReadImage, suite.CanConfigureImage)
 	of, err = suite.Parse(file, src, With(o, r))
 	return of, r, err
+}
+
+// hiddenFiles returns a warning for each local file that a peer gets in place of one in its image.
+func hiddenFiles(of *suite.Suite, peer string, i sim.Image) (warnings []*record.Warning) {
+	for _, name := range of.LocalNames(peer) {
+		if _, err := os.Stat(i.Root() + path.Join("/", i.WorkDir, name)); err == nil {
+			warnings = append(warnings, suite.HiddenFile(peer, name))
+		}
+	}
+	return warnings
 }

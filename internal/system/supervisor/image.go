@@ -46,7 +46,7 @@ func newImage(asked *supervisorv1.Image) (i *imageSettings, err error) {
 		i.account, err = findAccount(cmp.Or(asked.GetUser(), "0"))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("image USER: %w", err)
+		return nil, fmt.Errorf(`the "user" line or the image USER: %w`, err)
 	}
 	i.Home = cmp.Or(asked.GetHome(), i.Home)
 	// This process runs as root, so the engine gives it root's home, unless the image or the manifest sets HOME.
