@@ -64,6 +64,9 @@ func Prepare(dir string, peers []string) error {
 		if err == nil {
 			err = os.WriteFile(filepath.Join(dir, name, suite.DumpMarker), []byte(name), 0o600)
 		}
+		if err == nil { // a dump can hold secrets
+			err = os.WriteFile(filepath.Join(dir, name, ".gitignore"), []byte("*\n"), 0o600)
+		}
 	}
 	return err
 }
