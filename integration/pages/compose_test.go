@@ -1,0 +1,99 @@
+package pages
+
+import (
+	"bytes"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"peerlab.example/peerlab/integration/program"
+	"peerlab.example/peerlab/internal/sim/native"
+	"peerlab.example/peerlab/internal/testkit/need"
+	"peerlab.example/peerlab/internal/testkit/testfile"
+	"peerlab.example/peerlab/internal/testkit/testimage"
+)
+
+// composeReader returns a reader whose directory has ./image.tar, an image with some programs.
+func composeReader(t *testing.T, programs ...string) *reader {
+	t.Helper()
+	if err := native.Check(); err != nil {
+		t.Skip(err)
+	}
+	if exec.CommandContext(t.Context(), "docker", "compose", "version").Run() != nil {
+		if _, err := exec.LookPath("docker-compose"); err != nil {
+			t.Skip("this test needs Compose, which CI installs only with micromamba")
+		}
+	}
+	adapt := strings.NewReplacer("peerlab ", program.Released(t)+" ", "1..5", "1..2")
+	r := newReader(t, adapt.Replace, likeAnySeed)
+	testimage.Write(t, filepath.Join(r.dir, "image.tar"), testimage.Contents{Programs: programs, WorkingDir: "/data"})
+	return r
+}
+
+// TestCompose replaces the page's public images by a local archive, so that nothing is pulled.
+func TestCompose(t *testing.T) {
+	t.Parallel()
+	r := composeReader(t, "sh", "redis-server", "redis-cli")
+	page := strings.ReplaceAll(testfile.Read(t, "../../docs/compose.md"), "image: ", "image: ./image.tar # ")
+	r.follow(testfile.Temp(t, "compose.md", page), r.console)
+	if r.commands < 5 || r.files < 4 {
+		t.Errorf("found only %d commands and %d files", r.commands, r.files)
+	}
+}
+
+// secretProject has a secret from each source, with eight characters. Its service starts only if it
+// gets them all, and is healthy only until its first restart.
+const secretProject = `
+services:
+  app:
+    image: ./image.tar
+    env_file: app.env
+    environment: [FROM_SHELL, "URL=x:${FROM_DOTENV}"]
+    entrypoint: [sh, -ec, 'all=$$0$$URL$$FROM_SHELL$$FROM_FILE; [ $${#all} = 34 ]; [ ! -e a ] || >b; >a; exec sleep 9999']
+    command: ${FROM_DOTENV}
+    healthcheck: {test: '[ x:${FROM_DOTENV} = $$URL ] && [ ! -e b ]', interval: 1s, timeout: 1s}
+`
+
+func TestComposeKeepsSecrets(t *testing.T) {
+	t.Parallel()
+	need.Programs(t, "git")
+	const mark = "MARKED"
+	r := composeReader(t, "sh", "sleep")
+	r.file("compose.yaml", secretProject)
+	r.file("invalid.yaml", "services: {app: {image: ./image.tar, stop_grace_period: $FROM_DOTENV}}")
+	r.file(".env", "FROM_DOTENV="+mark+"-1")
+	r.file("app.env", "FROM_FILE="+mark+"-2")
+	r.file(".gitignore", "*.env\n*.tar\n")
+	r.file("fails.lab", "include shop.system.lab\napp healthcheck\nlab chaos kill for 2s\nlab restart app\n")
+	for _, step := range []struct{ command, want string }{
+		{"peerlab new --compose invalid.yaml shop", "Compose failed"},
+		{"FROM_SHELL=" + mark + "-3 peerlab new --compose compose.yaml shop", "wrote shop.lab"},
+		{"peerlab run --fast -v --report run --dump dump fails.lab", "$app_healthcheck"},
+		{"peerlab explore --fast --seeds 1..2 --report search fails.lab", "written: "},
+		{"peerlab explore --fast --seeds 1..2 --shard 1/2 fails.lab", "shard-1-of-2"},
+		{"git init -q && git add -A && git ls-files && git grep --cached " + mark, "run.json"},
+	} {
+		out, _ := r.command(r.adapt(step.command)).CombinedOutput() // most of them fail
+		if !bytes.Contains(out, []byte(step.want)) || bytes.Contains(out, []byte(mark)) {
+			t.Fatalf("$ %s\n%s\nwant %q, and no secret", step.command, out, step.want)
+		}
+	}
+	for _, dir := range []string{r.dir, r.state} {
+		err := fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
+			isSource := strings.HasSuffix(name, ".env") || name == "shop.private/secrets.json"
+			if name == "dump" {
+				return fs.SkipDir
+			}
+			if err == nil && e.Type().IsRegular() && strings.Contains(testfile.Read(t, dir, name), mark) != isSource {
+				t.Errorf("%s: has a secret: %t", name, !isSource)
+			}
+			return err
+		})
+		if err != nil {
+			t.Error(err)
+		}
+	}
+}

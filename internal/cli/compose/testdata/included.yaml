@@ -1,0 +1,1 @@
+services: {included: {image: registry.example/app, environment: [FROM_FILE]}}

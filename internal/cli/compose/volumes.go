@@ -1,0 +1,162 @@
+package compose
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+)
+
+// emptyDir is in the private directory. It stands in for a directory that Docker would create.
+const emptyDir = "empty"
+
+func (b *block) volumes() {
+	// A directory must be mounted before the paths inside it.
+	byTarget := func(a, b volume) int { return cmp.Compare(a.Target, b.Target) }
+	for _, v := range slices.SortedFunc(slices.Values(b.service.Volumes), byTarget) {
+		switch v.Type {
+		case "bind":
+			b.bind(v)
+		case "volume":
+			b.volume(v)
+		case "tmpfs":
+			b.note("%s is on the peer's disk, and is no tmpfs", v.Target)
+		default:
+			b.reject("the volume of type %s at %s", v.Type, v.Target)
+		}
+	}
+}
+
+// volume handles a named or anonymous volume. It needs no line, because a peer keeps all its files.
+func (b *block) volume(v volume) {
+	defined, others := b.Volumes[v.Source], b.sharing(v)
+	hides := func(o volume) bool { return o.Type == "bind" && contains(o.Target, v.Target) }
+	switch {
+	case len(others) > 0:
+		b.reject("sharing the writable volume at %s with %s", v.Target, phrase.List(others))
+	case len(defined.Options) > 0 || cmp.Or(defined.Driver, "local") != "local" || v.Volume.Subpath != "":
+		b.reject("the driver or the options of the volume at %s", v.Target)
+	case v.Volume.NoCopy:
+		b.mountEmpty(v.Target)
+	case slices.ContainsFunc(b.service.Volumes, hides):
+		b.reject("a volume that shows the image's %s inside a mounted directory", v.Target)
+	default:
+		b.note("the volume at %s is on the peer's disk, and exists only if the image or the program creates it", v.Target)
+	}
+	if defined.External {
+		b.note("the volume at %s starts without its external data", v.Target)
+	}
+}
+
+// bind handles a file or directory of the user's computer.
+func (b *block) bind(v volume) {
+	if v.Source == "/etc/localtime" || v.Source == "/etc/timezone" {
+		return
+	}
+	source, written := b.relative(v.Source), b.writtenSource(v)
+	literal, _ := literalText(written)
+	info, err := os.Stat(v.Source)
+	isSpecial := err == nil && !info.IsDir() && !info.Mode().IsRegular()
+	inProject := filepath.IsLocal(source) || strings.HasPrefix(literal, "..") && path.Clean(literal) == source
+	others := b.sharing(v)
+	switch {
+	case !inProject || isSpecial:
+		b.reject("the mount at %s, which is no file or directory of the project", v.Target)
+	case len(others) > 0 && !hasContent(v.Source):
+		b.reject("sharing the writable directory at %s with %s", v.Target, phrase.List(others))
+	case errors.Is(err, fs.ErrNotExist):
+		b.mountEmpty(v.Target)
+		b.note("%s is an empty directory, because its source does not exist", v.Target)
+	default:
+		b.line("mount", quote(source), quote(v.Target))
+		b.noteShown("the source of "+v.Target, path.Clean(source), written)
+		if len(others) > 0 {
+			b.note("%s is a private copy, and shares no writes with %s", v.Target, phrase.List(others))
+		}
+	}
+}
+
+func (b *block) mountEmpty(target string) {
+	b.private[emptyDir] = privateFile{mode: fs.ModeDir | 0o755}
+	b.line("mount", b.privatePath(emptyDir), quote(target))
+}
+
+// writtenSource returns the source of a volume as the Compose file has it, or nil.
+func (b *block) writtenSource(v volume) any {
+	volumes, _ := b.written.setting(b.service, "volumes").([]any)
+	for _, written := range volumes {
+		if target, _ := literalText(field(written, "target")); path.Clean(target) == path.Clean(v.Target) {
+			return field(written, "source")
+		}
+	}
+	return nil
+}
+
+// files mounts the secrets or the configs of the service. A relative target is in dir.
+func (b *block) files(kind string, uses []fileUse, sources map[string]fileSource, dir string) {
+	for _, use := range uses {
+		target := cmp.Or(use.Target, use.Source)
+		if !path.IsAbs(target) {
+			target = path.Join(dir, target)
+		}
+		switch source := sources[use.Source]; {
+		case source.File != "":
+			b.line("mount", quote(b.relative(source.File)), quote(target))
+		case source.Content != "": // it can have the values of variables
+			name := kind + "-" + filepath.Base(use.Source)
+			b.private[name] = privateFile{0o644, []byte(source.Content)} // for any user of the image
+			b.line("mount", quote(b.privatePath(name)), quote(target))
+		default:
+			b.reject("the %s %s, which does not come from a file", kind, use.Source)
+		}
+		if use.UID != "" || use.GID != "" || use.Mode != nil {
+			b.note("the uid, gid and mode of %s are ignored", target)
+		}
+	}
+}
+
+// relative returns a path as the suite names it.
+func (p *project) relative(file string) string {
+	relative, err := filepath.Rel(p.dir, file)
+	switch {
+	case err != nil:
+		return filepath.ToSlash(file)
+	case relative != "." && filepath.IsLocal(relative):
+		return "./" + filepath.ToSlash(relative)
+	}
+	return filepath.ToSlash(relative)
+}
+
+// sharing returns the other peers that have a volume or a part of it, if either side can write.
+func (b *block) sharing(v volume) (peers []string) {
+	shares := func(o volume) bool {
+		overlaps := v.Source != "" && o.Source != "" && (contains(v.Source, o.Source) || contains(o.Source, v.Source))
+		return overlaps && (!v.ReadOnly || !o.ReadOnly)
+	}
+	for _, s := range b.services() {
+		if slices.ContainsFunc(s.Volumes, shares) {
+			peers = append(peers, s.peers...)
+		}
+	}
+	return phrase.Without(peers, b.service.peers[:1])
+}
+
+// contains reports whether a path is dir, or is inside it.
+func contains(dir, file string) bool {
+	return strings.HasPrefix(filepath.ToSlash(file)+"/", path.Clean(filepath.ToSlash(dir))+"/")
+}
+
+// hasContent reports whether a path is a file, or a directory with more than files such as .gitkeep.
+// Services can share any other directory only to exchange data.
+func hasContent(file string) bool {
+	info, err := os.Stat(file)
+	entries, _ := os.ReadDir(file) // none for a file
+	isVisible := func(e fs.DirEntry) bool { return !strings.HasPrefix(e.Name(), ".") }
+	return err == nil && !info.IsDir() || slices.ContainsFunc(entries, isVisible)
+}
