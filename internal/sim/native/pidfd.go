@@ -36,7 +36,7 @@ func (p *Process) PidfdOpen(a Args) int64 {
 func (p *Process) NeedDescriptor() { p.needDescriptors(1) }
 
 // PidfdTarget returns the ID of the process behind a pidfd, or fails the call with EBADF. IDs are
-// never reused.
+// never reused, except for process 1 of an image.
 func (p *Process) PidfdTarget(fd uint64) (pid int32, nonblocking bool) {
 	f := p.openFileOf(fd)
 	target, ok := f.object.(pidfd)
