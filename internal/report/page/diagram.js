@@ -41,7 +41,7 @@ const endings = {
   killed: { shapes: [["path", { d: "M-5 -5L5 5M-5 5L5 -5", class: "mark-killed" }]], words: "killed by the suite" },
   crashed: { shapes: [["circle", { r: 7, class: "mark-crashed" }], ["path", { d: "M-3 -3L3 3M-3 3L3 -3", class: "mark-crashed-cross" }]], words: "crashed" },
 };
-const endingOf = (end) => (["stop", "quit", "end"].includes(end) ? endings.ended : end === "kill" ? endings.killed : endings.crashed);
+const endingOf = (end) => (["stop", "quit", "end", "done"].includes(end) ? endings.ended : end === "kill" ? endings.killed : endings.crashed);
 
 function drawEnds(g) {
   const ends = run.lives.filter((l) => l.end && inView(l.to, l.to) && rows.at.has(l.peer));

@@ -40,7 +40,6 @@ func (c *Crew) awaitJob(ctx context.Context, i *instance) error {
 			return endedError{i}
 		}
 		noteReady(i.peer.machine)
-		i.peer.noteReady()
 		return nil
 	case <-ctx.Done():
 		return context.Cause(ctx)

@@ -212,13 +212,6 @@ func (c *Crew) awaitReady(ctx context.Context, i *instance) error {
 	return nil
 }
 
-// noteReady tells the machine of a peer that the peer is ready.
-func (p *peer) noteReady() {
-	if m, ok := p.machine.(ReadyObserver); ok {
-		m.NoteReady()
-	}
-}
-
 // launchesAtOnce limits the peers whose processes are being started. So a run that is cancelled, for example for lack
 // of memory, does not go on to start thousands.
 const launchesAtOnce = 100

@@ -103,6 +103,19 @@ func (p *parser) addMount(l words.Line, m program.Mount) error {
 	return nil
 }
 
+// MountedFiles returns the paths on this computer of all that "mount" lines copy.
+func (s *Suite) MountedFiles() (files []string) {
+	for _, spec := range s.Program.All() {
+		for _, m := range spec.Mounts {
+			entries, _ := List(m.Source, m.Target) // the run reports the error
+			for _, e := range entries {
+				files = append(files, e.From)
+			}
+		}
+	}
+	return files
+}
+
 // hostName matches a host name. Its last label is not a number, so that it is no IP address.
 var hostName = regexp.MustCompile(`^(\w[\w-]*\.)*(\d[\d-]*)?[A-Za-z_][\w-]*$`)
 
