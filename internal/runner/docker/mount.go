@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -19,7 +19,7 @@ import (
 // empty volume, which hides what the image has there.
 
 // prepareMounts returns the flags for "docker create", and the archive for "docker cp".
-func prepareMounts(mounts []program.Mount) (flags []string, _ io.Reader, _ error) {
+func prepareMounts(mounts []lab.Mount) (flags []string, _ io.Reader, _ error) {
 	var archive bytes.Buffer
 	w := tar.NewWriter(&archive)
 	for i, m := range mounts {
@@ -38,9 +38,9 @@ func prepareMounts(mounts []program.Mount) (flags []string, _ io.Reader, _ error
 }
 
 // writeEntries adds files to an archive, except those that later mounts hide.
-func writeEntries(w *tar.Writer, entries []suite.Entry, later []program.Mount) error {
+func writeEntries(w *tar.Writer, entries []suite.Entry, later []lab.Mount) error {
 	for _, e := range entries {
-		hides := func(m program.Mount) bool { return strings.HasPrefix(e.Name+"/", m.Target+"/") }
+		hides := func(m lab.Mount) bool { return strings.HasPrefix(e.Name+"/", m.Target+"/") }
 		if slices.ContainsFunc(later, hides) {
 			continue
 		}

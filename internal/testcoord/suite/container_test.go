@@ -71,7 +71,7 @@ func TestWrongContainerLines(t *testing.T) {
 func TestRunnersRejectContainerLines(t *testing.T) {
 	t.Parallel()
 	for lines, want := range map[string]string{
-		forA("once"): "process pods docker", "needs images": "pods docker",
+		forA("once"): "process pods docker", "needs images": "pods docker", forA("image ./app.tar"): "process docker",
 		forA("user 1"): "docker", forA("alias x"): "docker", forA("mount doc.go /x"): "docker",
 	} {
 		for _, runner := range []string{"process", "pods", "docker"} {
