@@ -69,7 +69,9 @@ func TestReady(t *testing.T) {
 
 func TestEveryReadyLineMustPass(t *testing.T) {
 	t.Parallel()
-	probe := func(text string, within time.Duration) Probe { return Probe{Action: Action{Line: line(text)}, Within: within} }
+	probe := func(text string, within time.Duration) Probe {
+		return Probe{Action: Action{Line: line(text)}, Within: within}
+	}
 	for want, ready := range map[string][]Probe{
 		"<nil>":                {probe("slow", 0), probe("slow", 6*time.Second)},
 		"not ready within 30s": {probe("true", 0), probe("false", 0)},
