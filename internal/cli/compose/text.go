@@ -48,17 +48,25 @@ include {system}
 #   command list = GET http://localhost:8000/values
 # end
 
-lab     chaos cloud for 30s &
+{setup}lab     chaos cloud for 30s &
 # workload set add "add" read "list" at {peer} recovery 30s for 30s
 wait
 {health}
 `
 
+// setupSteps are for services without a health check, which count as ready before they have started.
+const setupSteps = `# Services without a healthcheck get some time to set up their files, which then become durable.
+lab     sleep 30s
+[sim]   lab disk all sync
+
+`
+
 // suiteText returns the first version of the user's suite.
 func (c *converter) suiteText() []byte {
-	untested := "requests, data"
+	untested, setup := "requests, data", ""
 	if len(c.unchecked) > 0 {
 		untested += ", health of " + phrase.List(c.unchecked)
+		setup = setupSteps
 	}
 	health := fmt.Sprintf("retry   %s within $%s %s", healthGroup, healthParam, healthCommand)
 	if len(c.checked) == 0 {
@@ -68,6 +76,7 @@ func (c *converter) suiteText() []byte {
 		"{title}", quote(fmt.Sprintf("%s (not tested: %s)", c.suiteName, untested)),
 		"{system}", quote(c.suiteName+systemSuffix),
 		"{peer}", c.services()[0].peers[0],
+		"{setup}", setup,
 		"{health}", health,
 	).Replace(suiteTemplate))
 }
