@@ -29,7 +29,7 @@ func BenchmarkImages(b *testing.B) {
 				all, _ := cost(b, peerlab, fmt.Sprint(search, seeds))
 				return all / seeds
 			}
-			installed, inImage := perSeed(""), perSeed("image ./servers.tar\n")
+			installed, inImage := perSeed(""), perSeed("image ./servers.tar\nneeds images\n")
 			b.ReportMetric(installed, "installed-s/seed")
 			b.ReportMetric(inImage, "image-s/seed")
 			b.ReportMetric(inImage/installed, "ratio")

@@ -25,7 +25,7 @@ func TestWhenFastUsesImages(t *testing.T) {
 		named + "\nprogram sleep 9":                     {false, 0},
 		named + "\nprogram sleep 9\nneeds images":       {true, 0},
 		named + "\nprogram sleep 9\nfor a\nuser 1\nend": {true, 0},
-		"image ./app.tar\nprogram sleep 9":              {true, 0},
+		"image ./app.tar\nprogram sleep 9":              {false, 0},
 		named + " both.conf local.conf":                 {true, 1},
 		named + " both.conf\nneeds images":              {true, 0},
 	} {
