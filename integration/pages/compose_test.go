@@ -71,6 +71,7 @@ func TestComposeKeepsSecrets(t *testing.T) {
 	for _, step := range []struct{ command, want string }{
 		{"peerlab new --compose invalid.yaml shop", "Compose failed"},
 		{"FROM_SHELL=" + mark + "-3 peerlab new --compose compose.yaml shop", "wrote shop.lab"},
+		{`sed 's/^lab .*/command sicken = sh -c ">b"\napp sicken \&/' shop.lab >sick.lab && peerlab run --fast sick.lab`, "exit status 1"},
 		{"peerlab run --fast -v --report run --dump dump fails.lab", "$app_healthcheck"},
 		{"peerlab explore --fast --seeds 1..2 --report search fails.lab", "written: "},
 		{"peerlab explore --fast --seeds 1..2 --shard 1/2 fails.lab", "shard-1-of-2"},
