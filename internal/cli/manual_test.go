@@ -40,6 +40,7 @@ func TestSuitesInTheManual(t *testing.T) {
 	for page, text := range manualPages(t) {
 		for _, block := range codeBlock.FindAllStringSubmatch(text, -1) {
 			switch language, lines := block[1], block[2]; {
+			case strings.Contains(lines, "include shop.system.lab"): // integration/pages generates that file, and runs the suite
 			case language == "lab":
 				count++
 				if mistakes := mistakesIn(t, dir, lines); mistakes != "" {
