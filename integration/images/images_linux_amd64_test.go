@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/integration/program"
+	"peerlab.example/peerlab/internal/testkit/need"
 	"peerlab.example/peerlab/internal/testkit/testimage"
 )
 
@@ -16,6 +17,7 @@ sleep 1; echo started >>/log; : >/dev/shm/ready
 sleep 9999 & wait`
 
 func TestSuites(t *testing.T) {
+	need.Programs(t, "getent", "timeout")
 	peerlab, dir := program.Peerlab(t, program.Simulates), t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS("testdata")); err != nil {
 		t.Fatal(err)

@@ -7,12 +7,14 @@ import (
 
 	"peerlab.example/peerlab/integration/program"
 	"peerlab.example/peerlab/integration/sandbox"
+	"peerlab.example/peerlab/internal/testkit/need"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 	"peerlab.example/peerlab/internal/testkit/testimage"
 )
 
 // BenchmarkImages compares seeds of the same suite with installed programs and in an image.
 func BenchmarkImages(b *testing.B) {
+	need.Programs(b, "redis-server", "redis-cli")
 	peerlab, dir := program.Peerlab(b, program.Simulates), b.TempDir()
 	home, files := sandbox.PostgresFiles(b)
 	testimage.Write(b, dir+"/servers.tar", testimage.Contents{

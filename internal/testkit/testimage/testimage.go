@@ -5,10 +5,9 @@ package testimage
 
 import (
 	"archive/tar"
+	"os"
+	"path/filepath"
 	"testing"
-
-	"peerlab.example/peerlab/internal/testkit/need"
-	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // Contents describes an image. Every image also has an empty /tmp, and /bin as its PATH.
@@ -29,13 +28,18 @@ type Contents struct {
 	User, WorkingDir, StopSignal      string
 }
 
-// Write saves an image to a file, and returns its path. It skips the test if a program is missing.
+// Write saves an image to a file, and returns its path. Its programs must be installed; see need.Programs.
 func Write(t testing.TB, path string, contents Contents) string {
 	t.Helper()
-	need.Programs(t, contents.Programs...)
 	image, err := Archive("registry.example/test:1", contents)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return testfile.Write(t, path, image)
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, image, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
 }
