@@ -27,6 +27,7 @@ func composeReader(t *testing.T, programs ...string) *reader {
 			t.Skip("this test needs Compose, which CI installs only with micromamba")
 		}
 	}
+	need.Programs(t, programs...)
 	adapt := strings.NewReplacer("peerlab ", program.Released(t)+" ", "1..5", "1..2")
 	r := newReader(t, adapt.Replace, likeAnySeed)
 	testimage.Write(t, filepath.Join(r.dir, "image.tar"), testimage.Contents{Programs: programs, WorkingDir: "/data"})
