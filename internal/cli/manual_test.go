@@ -27,7 +27,7 @@ var (
 func TestSuitesInTheManual(t *testing.T) {
 	need.Unix(t, "executable scripts")
 	dir := t.TempDir()
-	for _, name := range []string{"server", "server-1", "server-2", "redis-cli", "python3", "server.py", "ring.jq"} {
+	for _, name := range []string{"server", "server-1", "server-2", "migrate", "redis-cli", "python3", "server.py", "ring.jq"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\ntrue\n"), 0o700); err != nil {
 			t.Fatal(err)
 		}

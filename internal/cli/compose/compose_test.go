@@ -48,7 +48,8 @@ func writeShop(p *project, out io.Writer) error {
 
 func parseShop(p *project, text string) (*suite.Suite, error) {
 	table, _ := command.New() // an empty table is valid
-	return suite.Parse(filepath.Join(p.dir, "shop.lab"), []byte(text), suite.Options{Table: table, Read: os.ReadFile})
+	options := suite.Options{Table: table, Read: os.ReadFile, Runners: []suite.Runner{{Name: "sim"}}}
+	return suite.Parse(filepath.Join(p.dir, "shop.lab"), []byte(text), options)
 }
 
 func TestConvert(t *testing.T) {
