@@ -72,7 +72,7 @@ func TestFindingInHypercore(t *testing.T) {
 }
 
 func TestFindingInGraphileWorker(t *testing.T) {
-	need.Programs(t, "npm", "psql")
+	need.Programs(t, "npm", "psql", "/usr/lib/postgresql/15/bin/initdb")
 	peerlab, dir := program.Peerlab(t, program.Simulates), t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS("../../findings/new/graphile-worker")); err != nil {
 		t.Fatal(err)

@@ -46,16 +46,16 @@ func TestCompose(t *testing.T) {
 }
 
 // secretProject has a secret from each source, with eight characters. Its service starts only if it
-// gets them all, and is healthy only until its first restart.
+// gets them all, and is healthy only until its first restart. It and its health check print a secret.
 const secretProject = `
 services:
   app:
     image: ./image.tar
     env_file: app.env
     environment: [FROM_SHELL, "URL=x:${FROM_DOTENV}"]
-    entrypoint: [sh, -ec, 'all=$$0$$URL$$FROM_SHELL$$FROM_FILE; [ $${#all} = 34 ]; [ ! -e a ] || >b; >a; exec sleep 9999']
+    entrypoint: [sh, -ec, 'echo event=config url=$$URL; all=$$0$$URL$$FROM_SHELL$$FROM_FILE; [ $${#all} = 34 ]; [ ! -e a ] || >b; >a; exec sleep 9999']
     command: ${FROM_DOTENV}
-    healthcheck: {test: '[ x:${FROM_DOTENV} = $$URL ] && [ ! -e b ]', interval: 1s, timeout: 1s}
+    healthcheck: {test: 'echo $$URL; [ x:${FROM_DOTENV} = $$URL ] && [ ! -e b ]', interval: 1s, timeout: 1s}
 `
 
 func TestComposeKeepsSecrets(t *testing.T) {
@@ -72,8 +72,8 @@ func TestComposeKeepsSecrets(t *testing.T) {
 	for _, step := range []struct{ command, want string }{
 		{"peerlab new --compose invalid.yaml shop", "Compose failed"},
 		{"FROM_SHELL=" + mark + "-3 peerlab new --compose compose.yaml shop", "wrote shop.lab"},
-		{`sed 's/^lab .*/command sicken = sh -c ">b"\napp sicken \&/' shop.lab >sick.lab && peerlab run --fast sick.lab`, "exit status 1"},
-		{"peerlab run --fast -v --report run --dump dump fails.lab", "$app_healthcheck"},
+		{`sed 's/^lab .*/command sicken = sh -c ">b"\napp sicken \&/' shop.lab >sick.lab && peerlab run --fast sick.lab | grep ^FAIL`, "retry"},
+		{"peerlab run --fast -v --report run --logs logs --dump dump fails.lab", "$app_healthcheck"},
 		{"peerlab explore --fast --seeds 1..2 --report search fails.lab", "written: "},
 		{"peerlab explore --fast --seeds 1..2 --shard 1/2 fails.lab", "shard-1-of-2"},
 		{"git init -q && git add -A && git ls-files && git grep --cached " + mark, "run.json"},

@@ -113,7 +113,11 @@ func TestInFlightSeedsRestartAPeerThatTheLineNames(t *testing.T) {
 	t.Parallel()
 	s := cloudSettings()
 	s.Targets = s.Peers[:1]
-	for _, f := range slices.Concat(runsWith(t, s, (*Generator).isInFlight)...) {
+	all := slices.Concat(runsWith(t, s, (*Generator).isInFlight)...)
+	if !slices.ContainsFunc(all, restarts) {
+		t.Fatal("no peer restarts")
+	}
+	for _, f := range all {
 		if restarts(f) && !slices.Equal(f.Peers, s.Targets) {
 			t.Fatalf("got %s, want only restarts of %v", f, s.Targets)
 		}

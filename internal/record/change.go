@@ -2,6 +2,7 @@ package record
 
 import (
 	"maps"
+	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -91,7 +92,9 @@ type Book struct {
 	// It may improve the step's explanation. It returns states of peers that the run did not
 	// sample, for example from a rerun, and these are added to the run. Set it before the first
 	// Write.
-	Reread    func(*Run, *Step) []Reading
+	Reread func(*Run, *Step) []Reading
+	// Mask hides secrets in the texts of each Change, which Write then modifies. It may be nil.
+	Mask      func(string) string
 	followers []func(Change)
 
 	mu            sync.Mutex
@@ -118,6 +121,9 @@ func New(head Run, followers ...func(Change)) *Book {
 
 // Write adds a change to the run, and passes it to the followers.
 func (b *Book) Write(c Change) {
+	if b.Mask != nil {
+		maskTexts(reflect.ValueOf(c), false, b.Mask)
+	}
 	if c.Step != nil {
 		s := *c.Step // a copy, because the caller may change the step later
 		if !b.Verbose {

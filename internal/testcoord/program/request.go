@@ -85,7 +85,7 @@ func addHeader(r *http.Request, header string, vars words.Vars) error {
 	case err != nil:
 		return err
 	case strings.ContainsFunc(value, func(r rune) bool { return r != '\t' && unicode.IsControl(r) }):
-		return fmt.Errorf("the header %s cannot have a line end or a control character: %q", name, value)
+		return fmt.Errorf("the header %s cannot have a line end or a control character", name)
 	case strings.EqualFold(name, "Host"):
 		r.Host = value
 	default:

@@ -1,0 +1,41 @@
+package record
+
+import (
+	"reflect"
+	"slices"
+)
+
+// quotingFields are the names of the fields, at any depth of a Change, that can quote what a program
+// has printed. Other fields have names and keywords, on which the readers of a record rely.
+var quotingFields = []string{
+	"Basis", "Causes", "Details", "Difference", "Err", "Error", "Fields", "Hint", "Lines", "Logged", "Result", "Signals",
+	"States", "Text", "Timeline",
+}
+
+// maskTexts applies mask in place to all quoting fields below v. quotes says whether v is one.
+func maskTexts(v reflect.Value, quotes bool, mask func(string) string) {
+	switch v.Kind() {
+	case reflect.Pointer, reflect.Interface:
+		maskTexts(v.Elem(), quotes, mask)
+	case reflect.Struct:
+		for i := range v.NumField() {
+			if field := v.Type().Field(i); field.IsExported() {
+				maskTexts(v.Field(i), slices.Contains(quotingFields, field.Name), mask)
+			}
+		}
+	case reflect.Slice:
+		for i := range v.Len() {
+			maskTexts(v.Index(i), quotes, mask)
+		}
+	case reflect.Map:
+		if fields, ok := v.Interface().(map[string]string); ok && quotes {
+			for name, value := range fields {
+				fields[name] = mask(value)
+			}
+		}
+	default:
+		if quotes && v.CanSet() && v.Type() == reflect.TypeFor[string]() {
+			v.SetString(mask(v.String()))
+		}
+	}
+}

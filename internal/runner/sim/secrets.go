@@ -1,0 +1,37 @@
+package sim
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/sim"
+)
+
+// Programs often print their configuration. Secrets are masked only in what leaves a simulation,
+// because a check that saw masked text could pass by mistake.
+
+// minSecretLength keeps values such as "true" and "5432" from garbling every log.
+const minSecretLength = 6
+
+// secretMask returns a function that replaces the values of secrets by their variables, or nil if
+// the suite has none. It leaves a value that the suite spells out, such as the name of a peer.
+func secretMask(spec *sim.Spec) func(string) string {
+	if spec.Program == nil || len(spec.Program.Secrets) == 0 {
+		return nil
+	}
+	secrets := spec.Program.Secrets
+	suiteText := bytes.Join(slices.DeleteFunc(slices.Clone(spec.Sources), json.Valid), nil) // files of secrets are JSON
+	names := slices.Sorted(maps.Keys(secrets))
+	// Longer values come first, or the rest of one that begins with another would show.
+	slices.SortStableFunc(names, func(a, b string) int { return len(secrets[b]) - len(secrets[a]) })
+	var pairs []string
+	for _, name := range names {
+		if value := secrets[name]; len(value) >= minSecretLength && !bytes.Contains(suiteText, []byte(value)) {
+			pairs = append(pairs, value, "$"+name)
+		}
+	}
+	return strings.NewReplacer(pairs...).Replace
+}
