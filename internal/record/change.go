@@ -121,9 +121,6 @@ func New(head Run, followers ...func(Change)) *Book {
 
 // Write adds a change to the run, and passes it to the followers.
 func (b *Book) Write(c Change) {
-	if b.Mask != nil {
-		maskTexts(reflect.ValueOf(c), false, b.Mask)
-	}
 	if c.Step != nil {
 		s := *c.Step // a copy, because the caller may change the step later
 		if !b.Verbose {
@@ -131,6 +128,9 @@ func (b *Book) Write(c Change) {
 		}
 		b.reread(&s)
 		c.Step = &s
+	}
+	if b.Mask != nil {
+		maskTexts(reflect.ValueOf(c), false, b.Mask)
 	}
 	b.mu.Lock()
 	b.run.apply(c)

@@ -8,8 +8,8 @@ import (
 // quotingFields are the names of the fields, at any depth of a Change, that can quote what a program
 // has printed. Other fields have names and keywords, on which the readers of a record rely.
 var quotingFields = []string{
-	"Basis", "Causes", "Details", "Difference", "Err", "Error", "Fields", "Hint", "Lines", "Logged", "Result", "Signals",
-	"States", "Text", "Timeline",
+	"Basis", "Causes", "Details", "Difference", "Err", "Error", "Fields", "Hint", "Lack", "Lines", "Logged",
+	"Message", "Messages", "Note", "Result", "Say", "Signals", "States", "Text", "Timeline", "Why",
 }
 
 // maskTexts applies mask in place to all quoting fields below v. quotes says whether v is one.
