@@ -47,11 +47,11 @@ func TestServers(t *testing.T) {
 	if err := native.Check(); err != nil {
 		t.Skip(err)
 	}
-	need.Programs(t, "python3")
+	need.Programs(t, "python3", "pytest")
 	adapt := strings.NewReplacer(
 		"peerlab ", "sed -i s/30s/5s/ set.lab && "+program.Released(t)+" ", "1..20", "1..2")
 	r := read(t, "../../docs/servers.md", adapt.Replace, likeAnySeed)
-	if r.commands < 3 || r.files < 4 {
+	if r.commands < 4 || r.files < 6 {
 		t.Errorf("found only %d commands and %d files", r.commands, r.files)
 	}
 }

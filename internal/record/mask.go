@@ -8,7 +8,7 @@ import (
 // quotingFields are the names of the fields, at any depth of a Change, that can quote what a program
 // has printed. Other fields have names and keywords, on which the readers of a record rely.
 var quotingFields = []string{
-	"Basis", "Causes", "Details", "Difference", "Err", "Error", "Fields", "Hint", "Lack", "Lines", "Logged",
+	"Basis", "Causes", "Details", "Difference", "Err", "Error", "Fields", "Full", "Hint", "Lack", "Lines", "Logged",
 	"Message", "Messages", "Note", "Result", "Say", "Signals", "States", "Text", "Timeline", "Why",
 }
 

@@ -75,6 +75,36 @@ type Output struct {
 	// After is the number of the step's details that come before the output.
 	After  int  `json:"after,omitempty"`
 	Failed bool `json:"failed,omitempty"`
+	// Full has the whole output if Lines is shortened.
+	Full []string `json:"full,omitempty"`
+}
+
+// AllLines returns the whole output.
+func (o Output) AllLines() []string {
+	if o.Full != nil {
+		return o.Full
+	}
+	return o.Lines
+}
+
+// Long reports whether the output is too long to show with a failure.
+func (o Output) Long() bool {
+	lines := o.AllLines()
+	return len(lines) > outputKept || slices.ContainsFunc(lines, func(l string) bool { return len(l) > lineKept })
+}
+
+// shortened returns the output with only its end in Lines.
+func (o Output) shortened() Output {
+	if !o.Long() {
+		return o
+	}
+	o.Full = o.AllLines()
+	before := max(0, len(o.Full)-outputKept)
+	o.Lines = phrase.Each(o.Full[before:], func(l string) string { return phrase.CutBytes(l, lineKept) })
+	if before > 0 {
+		o.Lines = slices.Insert(o.Lines, 0, fmt.Sprintf("… %d lines before", before))
+	}
+	return o
 }
 
 // Name returns the text with its round, which distinguishes steps of the same line.
@@ -112,20 +142,19 @@ func Stack(details []string) []string {
 	return slices.DeleteFunc(slices.Clone(details), func(l string) bool { return !strings.HasPrefix(l, StackLabel) })
 }
 
-// outputKept is the maximum number of lines of a failed command's output.
-const outputKept = 20
+// These limit what a failure shows of a command's output.
+const (
+	outputKept = 20      // lines
+	lineKept   = 4 << 10 // bytes of each
+)
 
-// withShortOutputs returns the step with only the last lines of the outputs of failed commands.
+// withShortOutputs returns the step with only the shortened outputs of failed commands.
 func (s Step) withShortOutputs() Step {
 	var kept []Output
 	for _, o := range s.Outputs {
-		if !o.Failed {
-			continue
+		if o.Failed {
+			kept = append(kept, o.shortened())
 		}
-		if n := len(o.Lines) - outputKept; n > 0 {
-			o.Lines = append([]string{fmt.Sprintf("… %d lines before", n)}, o.Lines[n:]...)
-		}
-		kept = append(kept, o)
 	}
 	s.Outputs = kept
 	return s

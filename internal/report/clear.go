@@ -23,6 +23,7 @@ const (
 	ownJUnit      = `^<\?xml[^>]*>\s*<testsuites name="peerlab"`
 	ownTAP        = `^TAP version 14\n1\.\.\d+\n(?s:.*)\n +duration_ms: `
 	ownEvents     = `^\{("run":"[^"]*",)?"atNs":`
+	ownFailed     = `^== line \d+: `
 	ownRun        = `^\{\s*"format": \d+,\s*"suite": `
 	ownSearch     = `^\{\s*"format": \d+,\s*"verdict": ` // of "peerlab explore"
 	ownPage       = `^<!doctype html>(?s:.*) – peerlab</title>`
@@ -124,6 +125,9 @@ func ClearStudy(dir string) error {
 // PeerEvents ends the name of the file with the events of one peer, in a directory of logs.
 const PeerEvents = ".events.jsonl"
 
+// FailedCommands ends the name of the file with the output of one peer's failed commands.
+const FailedCommands = ".failed.log"
+
 // ClearLogs removes the events of the peers of earlier runs from a directory. It removes NAME.log only
 // together with the events of NAME, because a log can have any content.
 func ClearLogs(dir string) error {
@@ -147,6 +151,7 @@ func clearPeers(dir string) (found bool, err error) {
 		own := `^$|^\{"atNs":.*"node":"` + regexp.QuoteMeta(strings.ToValidUTF8(name, "")) + `"`
 		if events := filepath.Join(dir, e.Name()); ok && fileStartsWith(events, own) {
 			found = true
+			err = errors.Join(err, removeIfMatches(filepath.Join(dir, name+FailedCommands), ownFailed))
 			log := filepath.Join(dir, name+".log")
 			err = errors.Join(err, removeIfMatches(log, anyContent), os.Remove(events))
 		}

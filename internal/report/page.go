@@ -108,7 +108,7 @@ var symbols = map[record.Status]string{record.Passed: "✓", record.Failed: "✗
 const detailsShown = 60
 
 var templateFuncs = template.FuncMap{
-	"took": phrase.Duration, "at": formatSeconds, "clean": tableText, "short": shortText,
+	"took": phrase.Duration, "at": formatSeconds, "clean": tableText, "short": shortText, "uncut": phrase.Clean,
 	"counted": phrase.Counted, "barsOf": barsOf,
 	"headlineOf": headlineOf,
 	"symbol":     func(s record.Status) string { return symbols[s] },

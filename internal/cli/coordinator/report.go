@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -148,6 +149,30 @@ func writeEventLogs(dir string, run *record.Run) error {
 		}
 	}
 	return nil
+}
+
+// writeFailedCommands writes the output of each peer's failed commands to dir/NAME.failed.log,
+// unless dir is empty.
+func writeFailedCommands(dir string, run *record.Run) (err error) {
+	if dir == "" {
+		return nil
+	}
+	linesByPeer := map[string][]string{}
+	for _, s := range run.Steps {
+		for _, o := range s.Outputs {
+			if o.Failed {
+				linesByPeer[o.Peer] = append(linesByPeer[o.Peer], fmt.Sprintf("== line %d: %s", s.Line, s.Name()))
+				linesByPeer[o.Peer] = append(linesByPeer[o.Peer], o.AllLines()...)
+			}
+		}
+	}
+	for name, lines := range linesByPeer {
+		err = errors.Join(err, cmdline.WriteTo("--logs", filepath.Join(dir, name+report.FailedCommands), func(w io.Writer) error {
+			_, err := fmt.Fprintln(w, strings.Join(phrase.Each(lines, phrase.Clean), "\n"))
+			return err
+		}))
+	}
+	return err
 }
 
 func newReport(std cmdline.Stdio) *cobra.Command {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -172,11 +173,14 @@ func (r *runBatch) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, tit
 	if r.flags.store != nil {
 		r.flags.store.End(std.Out, run, err)
 	}
+	if run.Over && err == nil && run.OK() && slices.ContainsFunc(job.Suite.Sources, isReproducer) {
+		screen.Follow(record.Change{Note: "one seed proves no fix, because any change can make it pass; explore the original suite again"})
+	}
 	if run.Over {
 		screen.Summary(run)
 	}
 	if run.Over && r.flags.logs != "" {
-		err = errors.Join(err, writeEventLogs(job.Logs, run))
+		err = errors.Join(err, writeEventLogs(job.Logs, run), writeFailedCommands(job.Logs, run))
 	}
 	// Only a run that has finished and failed gets commands to reproduce it.
 	interrupted := err != nil && ctx.Err() != nil

@@ -154,9 +154,8 @@ func (p *Prompt) printStep(s record.Step) {
 		}
 		details := record.Stack(s.Details)
 		if p.closedByUser { // the user can no longer type "why"
-			details = s.Details
-		}
-		if p.result != nil && p.result.hasCode { // the output points to the error in the code
+			details = s.Lines()
+		} else if p.result != nil && p.result.hasCode { // the output points to the error in the code
 			details = slices.Concat(s.Lines(), details)
 		}
 		if s.Hint != "" {

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -24,13 +25,19 @@ func secretMask(spec *sim.Spec) func(string) string {
 	}
 	secrets := spec.Program.Secrets
 	suiteText := bytes.Join(slices.DeleteFunc(slices.Clone(spec.Sources), json.Valid), nil) // files of secrets are JSON
-	names := slices.Sorted(maps.Keys(secrets))
-	// Longer values come first, or the rest of one that begins with another would show.
-	slices.SortStableFunc(names, func(a, b string) int { return len(secrets[b]) - len(secrets[a]) })
+	nameOf := map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(secrets)) {
+		// Output is recorded line by line, so each line of a value is a secret too.
+		lines := strings.FieldsFunc(secrets[name], func(r rune) bool { return r == '\n' || r == '\r' })
+		for _, value := range append(lines, secrets[name]) {
+			nameOf[value] = cmp.Or(nameOf[value], name)
+		}
+	}
 	var pairs []string
-	for _, name := range names {
-		if value := secrets[name]; len(value) >= minSecretLength && !bytes.Contains(suiteText, []byte(value)) {
-			pairs = append(pairs, value, "$"+name)
+	// Longer values come first, or the rest of one that begins with another would show.
+	for _, value := range slices.SortedFunc(maps.Keys(nameOf), func(a, b string) int { return len(b) - len(a) }) {
+		if len(value) >= minSecretLength && !bytes.Contains(suiteText, []byte(value)) {
+			pairs = append(pairs, value, "$"+nameOf[value])
 		}
 	}
 	return strings.NewReplacer(pairs...).Replace

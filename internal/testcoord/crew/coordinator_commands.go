@@ -59,6 +59,9 @@ func (c *Crew) runAtCoordinator(k *call, line string) {
 		if o.Err != nil {
 			k.done.Error = strings.ToValidUTF8(o.Err.Error(), "\ufffd")
 		}
+		if failed, ok := errors.AsType[*OutputError](o.Err); ok && !k.outsideSuite {
+			k.setFailedOutput(failed.Output)
+		}
 		if errors.Is(o.Err, ErrNotRun) {
 			k.err = o.Err
 		}

@@ -108,6 +108,8 @@ func (k *call) kind() record.FailureKind {
 		return didNotFail
 	case k.stack != nil: // it has panicked
 		return withLocation(Symptom(k.done.GetError(), k.peers), topFunction(k.stack))
+	case k.failedTest != "":
+		return slug(plainWord().FindAllString("failed test "+enclosed().ReplaceAllString(k.failedTest, " "), -1))
 	case hangUp().MatchString(k.done.GetError()):
 		return hungUp
 	}

@@ -77,6 +77,7 @@ func (f *stepRunner) retry(
 	// slowest is the duration of the slowest attempt, and changedAt is when the answer last
 	// changed. The pause between attempts can grow while the answer stays the same.
 	var slowest, changedAt time.Duration
+	var outputs []record.Output // of the attempt that gave the answer
 	for n := 1; ; n++ {
 		start := f.coord.Now()
 		trace, err := sent.Wait(crew.MustPass)
@@ -110,13 +111,24 @@ func (f *stepRunner) retry(
 			changedAt = start
 		}
 		if ctx.Err() == nil || answer == nil {
-			answer = got
+			answer, outputs = got, trace.Outputs
 		}
 		pause := sleep.Slowed(ctx, retryPause, f.step.Every, f.coord.Now()-changedAt)
 		if timeoutErr := sleep.For(ctx, pause); timeoutErr != nil {
+			f.addFailedOutputs(outputs)
 			return answer, stack, fmt.Errorf("%s: %w in %s: %w", got.Name, timeoutErr, phrase.Counted(n, "attempt"), lastErr)
 		}
 		sent = f.coord.Send(ctx, []string{got.Name}, []string{line})
+	}
+}
+
+// addFailedOutputs adds the output of a failed attempt to the step, without that attempt's details.
+func (f *stepRunner) addFailedOutputs(outputs []record.Output) {
+	for _, o := range outputs {
+		if o.Failed {
+			o.After = len(f.trace.Details)
+			f.trace.Outputs = append(f.trace.Outputs, o)
+		}
 	}
 }
 
