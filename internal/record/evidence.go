@@ -24,6 +24,9 @@ type Evidence struct {
 	Asked []string `json:"asked,omitempty"`
 	// Described is set if the text of the failure already shows the latest of these states in full.
 	Described bool `json:"-"`
+	// Value is the lost or repeated value of a set, for which the logs are searched. Such values
+	// begin at a million, so they do not match ports or the parts of a date.
+	Value string `json:"-"`
 	// Loss is set if an acknowledged value is gone.
 	Loss *Loss `json:"loss,omitempty"`
 }

@@ -36,6 +36,9 @@ func (x *Excerpt) Add(e Event) bool {
 // Pending returns what End would add to the record: the latest events, and how many were left out.
 func (x *Excerpt) Pending() (latest []Event, left uint64) { return slices.Clip(x.last), x.omitted }
 
+// Kept returns all events that were not left out.
+func (x *Excerpt) Kept() []Event { return slices.Concat(x.first, x.last) }
+
 // Clone returns a copy.
 func (x *Excerpt) Clone() Excerpt {
 	return Excerpt{slices.Clip(x.first), slices.Clip(x.last), x.omitted}
@@ -50,7 +53,7 @@ func (x *Excerpt) End(what string, write func(Change)) []Event {
 	if x.omitted > 0 {
 		write(Change{LeftOut: map[string]uint64{what: x.omitted}})
 	}
-	kept := slices.Concat(x.first, x.last)
+	kept := x.Kept()
 	*x = Excerpt{}
 	return kept
 }

@@ -38,7 +38,7 @@ type Explanation struct {
 	Blocked []string `json:"blocked,omitempty"`
 	// Signals describes the processes of Peers that had died of a signal by Moment.
 	Signals []string `json:"signals,omitempty"`
-	// Logged has the last errors that Peers had logged before Moment.
+	// Logged has a few log lines from before Moment; see FailureLog.
 	Logged []string `json:"logged,omitempty"`
 	// AboutMembers is set if the line that failed is about members, and not about an application.
 	AboutMembers bool `json:"about_members,omitempty"`
@@ -46,7 +46,7 @@ type Explanation struct {
 	// state that the application showed, or with AboutMembers the last change of membership. That
 	// may be long before Moment.
 	LastChange *Part `json:"last_change,omitempty"`
-	// Hint is advice about the faults, or "".
+	// Hint is advice, or "".
 	Hint string `json:"hint,omitempty"`
 	// Evidence may be nil.
 	Evidence *Evidence `json:"evidence,omitempty"`
@@ -77,7 +77,7 @@ func (e Explanation) Lines() []string {
 		before = labeled("fault", e.Faults)
 	}
 	lines := slices.Concat(labeled("cause", e.Causes), before, labeled("disk", e.Disk),
-		labeled("blocked", e.Blocked), labeled("log", e.Logged), labeled("signal", e.Signals))
+		labeled("blocked", e.Blocked), labeled("log", e.ShortLogged()), labeled("signal", e.Signals))
 	if e.LastChange != nil && len(e.Causes) == 0 { // a cause says more
 		lines = append(lines, fmt.Sprintf("last    change at %s: %s", Seconds(e.Focus()), e.LastChange.Text))
 	}
@@ -99,7 +99,7 @@ type Faults []Episode
 // that they had then. It includes those that had ended, because the state of a program can go wrong
 // long after a fault.
 func (r *Run) FaultsBefore(moment time.Duration) Faults {
-	return slices.DeleteFunc(r.Until(moment).Episodes(), func(e Episode) bool { return e.Kind == Quit })
+	return slices.DeleteFunc(r.Until(moment).ShownEpisodes(), func(e Episode) bool { return e.Kind == Quit })
 }
 
 // Rules returns the fault rules, such as one for packet loss, that are still active at some peer.

@@ -135,6 +135,31 @@ func (h *History) Episodes() (out Faults) {
 	return out
 }
 
+// ShownEpisodes is like Episodes, but dates a stop from its signal, because a program can lose data
+// while it shuts down. Checks must use Episodes, or the stop would excuse a peer that still runs.
+func (h *History) ShownEpisodes() Faults {
+	out := h.Episodes()
+	for i, e := range out {
+		if e.Kind != Stop {
+			continue
+		}
+		for _, l := range h.Lives[e.Down] {
+			if l.To == e.From && l.Stopping > 0 {
+				out[i].From = l.Stopping
+			}
+		}
+	}
+	for _, peer := range h.Peers {
+		for _, l := range h.Lives[peer] {
+			if !l.Ended() && 0 < l.Stopping && l.Stopping <= h.End { // it is still shutting down
+				out = append(out, Episode{Kind: Stop, Text: Stop + " " + peer, Down: peer, From: l.Stopping, To: h.End})
+			}
+		}
+	}
+	slices.SortStableFunc(out, func(a, b Episode) int { return cmp.Compare(a.From, b.From) })
+	return out
+}
+
 // episodeOf returns an episode that consists of a single fault.
 func episodeOf(f Fault) Episode {
 	fields := event.CompleteFault(f.fields)

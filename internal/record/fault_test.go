@@ -103,3 +103,21 @@ func TestSidesOfAnEpisodeHaveNoRanges(t *testing.T) {
 		t.Error(d)
 	}
 }
+
+func TestStopIsShownFromItsSignal(t *testing.T) {
+	t.Parallel()
+	const s = time.Second
+	run := &Run{Peers: []string{"w"}, Lives: []Life{
+		{Peer: "w", Stopping: s, To: 4 * s, End: "stop"}, {Peer: "w", From: 4 * s, Ready: 5 * s, State: Up},
+	}}
+	for moment, want := range map[time.Duration][]string{
+		s / 2: nil, 2 * s: {"stop w, since 1.000 s"}, 6 * s: {"stop w, from 1.000 s to 5.000 s"},
+	} {
+		if d := cmp.Diff(want, run.FaultsBefore(moment).Lines()); d != "" {
+			t.Errorf("before %s: %s", moment, d)
+		}
+	}
+	if got := run.Until(6 * s).Episodes()[0].From; got != 4*s {
+		t.Errorf("for checks, the peer is down from %s, want its exit", got)
+	}
+}

@@ -73,7 +73,7 @@ func printDump(out io.Writer, dumped *dump.Summary) {
 }
 
 // gdbCommand runs a job, dumps it to dir, and returns the command that opens the core of the peer
-// that has failed.
+// that has failed, or that the user chooses.
 func gdbCommand(ctx context.Context, debugger *runnersim.Debugger, job *lab.Job, dir string) (*exec.Cmd, error) {
 	if debugger.Listen != "" {
 		return nil, cmdline.UsageError(errors.New("--listen needs Go source; for core files, use \"run --fast --dump DIR\""))
@@ -100,7 +100,10 @@ func gdbCommand(ctx context.Context, debugger *runnersim.Debugger, job *lab.Job,
 		return nil, errors.New("no process was running or had crashed; for files and system calls, use \"run --fast --dump DIR\"")
 	}
 	printDump(job.Out, dumped)
-	core := dumped.Cores[0]
+	core, err := chooseCore(ctx, job.Out, candidateCores(run, dumped))
+	if err != nil {
+		return nil, err
+	}
 	job.Say("opening the core of %s (%s); the dump is deleted when gdb exits", core.Peer, phrase.Clean(core.About))
 	gdb := exec.Command("gdb", slices.Concat([]string{"-q"}, core.GDB)...) //nolint:gosec // the user asks for it
 	gdb.Stdin, gdb.Stdout, gdb.Stderr = os.Stdin, os.Stdout, os.Stderr

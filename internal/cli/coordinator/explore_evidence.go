@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"peerlab.example/peerlab/internal/experiment/explore"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // This file shortens the evidence of a failure, so that its summary has about 15 lines. The
@@ -112,7 +113,9 @@ func partOf(line string, faultsListed bool) evidencePart {
 			return evidencePart{name: label, shown: 2, fromEnd: true}
 		}
 		return evidencePart{name: label, shown: 9, fromEnd: true} // the run lists only the relevant faults
-	case "change", "log":
+	case "log": // the run has already selected them, from all peers
+		return evidencePart{name: label, shown: record.LogLinesShown}
+	case "change":
 		return evidencePart{name: label, shown: 2, fromEnd: true}
 	case "state": // any peer of a small group may be the one that differs
 		return evidencePart{name: label, shown: 5}

@@ -226,13 +226,17 @@ func (l *simulatedLab) sendPendingEvents(w *machine.World) {
 	l.trace.waiting = nil
 }
 
-// sendErrors hands the latest error lines of all peers to the coordinator.
-func (l *simulatedLab) sendErrors(w *machine.World) {
+// sendLogLines answers sim.SearchLogs.
+func (l *simulatedLab) sendLogLines(w *machine.World, value string) {
 	var all []record.Event
 	for _, p := range l.trace.peers {
-		all = append(all, p.errors...)
+		if value == "" {
+			all = append(all, p.errors...)
+		} else {
+			all = append(all, record.LinesWith(p.log.Kept(), value)...)
+		}
 	}
-	writeAnswer(w, sim.ErrorsFile, all)
+	writeAnswer(w, sim.LogLinesFile, all)
 }
 
 // reveal hands the events so far to the coordinator, which gets all further ones too.

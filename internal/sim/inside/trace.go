@@ -26,10 +26,12 @@ func startTrace(c *interp.Coordinator, kind program.Kind) {
 		defer fetching.Unlock()
 		c.ExposeLogLines(fetch(sim.Reveal, sim.RevealedFile)...)
 	}
-	c.ErrorLog = func() []record.Event {
+	c.SearchLogs = func(value string) (lines []record.Event) {
 		fetching.Lock()
 		defer fetching.Unlock()
-		return fetch(sim.Errors, sim.ErrorsFile)
+		ask(sim.SearchLogs, "", value)
+		readAnswer(sim.LogLinesFile, &lines)
+		return lines
 	}
 	go func() { // until the machine ends
 		for range more {

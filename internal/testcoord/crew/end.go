@@ -39,6 +39,10 @@ func (c *Crew) end(i *instance, why string) error {
 	c.mu.Lock()
 	i.expectEnd(why)
 	i.stopAskedAt = c.Now()
+	if why == "stop" && !i.Ended() {
+		i.Stopping, i.To = i.stopAskedAt, i.stopAskedAt
+		c.opt.Book.Write(record.Change{Life: new(i.Life)})
+	}
 	if i.State == record.Frozen {
 		_ = c.setFrozen(i, false) // if this fails, the peer is killed below
 	}

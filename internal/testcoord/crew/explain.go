@@ -1,7 +1,6 @@
 package crew
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,9 +22,6 @@ func (c *Crew) Facts(run *record.Run, moment time.Duration, peers []string) reco
 	out.Signals = c.signalsBefore(moment, peers)
 	if n := c.Missed(); n > 0 {
 		out.Faults = append(out.Faults, fmt.Sprintf("this fault list may be incomplete; events lost: %d", n))
-	}
-	if c.opt.Hint != nil {
-		out.Hint = c.opt.Hint(moment)
 	}
 	if c.opt.Routers != nil {
 		out.Blocked = newestBlocked(c.opt.Routers.Blocked(), moment, peers)
@@ -102,6 +98,6 @@ func (c *Crew) reportProblem(f record.Verdict, at time.Duration, peers ...string
 		}
 	}
 	p := record.Problem{Text: f.Summary, FailureKind: f.Kind, Details: f.Details, At: at, Explanation: c.Facts(run, at, peers)}
-	p.Hint = cmp.Or(p.Hint, c.MissingFileHint(peers, f.Summary+"\n"+strings.Join(f.Details, "\n")))
+	p.Hint = c.MissingFileHint(peers, f.Summary+"\n"+strings.Join(f.Details, "\n"))
 	c.opt.Book.Write(record.Change{Problem: &p})
 }

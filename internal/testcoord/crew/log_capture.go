@@ -112,6 +112,19 @@ func (c *Crew) PendingLines() (lines []record.Event, omitted uint64) {
 	return lines, omitted
 }
 
+// LinesWith returns the log lines of all peers that contain a value.
+func (c *Crew) LinesWith(value string) []record.Event {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var events []record.Event
+	for _, name := range c.names {
+		p := c.peers[name]
+		events = append(events, p.log.Kept()...)
+		events = append(events, p.Events...) // has the lines after ExposeLogLines
+	}
+	return record.LinesWith(events, value)
+}
+
 // endLogs completes the excerpts in the record, and returns their events. The caller holds the lock.
 func (c *Crew) endLogs() (lines []record.Event) {
 	for _, name := range c.names {

@@ -1,14 +1,12 @@
 package fault
 
 import (
-	"fmt"
 	"math"
 	"slices"
 	"sync"
 	"time"
 
 	"peerlab.example/peerlab/internal/chaos"
-	"peerlab.example/peerlab/internal/record"
 )
 
 // downTracker tracks which peers are down, and when the others last came back. A peer counts as
@@ -20,16 +18,8 @@ type downTracker struct {
 	held map[string]int // guarded by mu; how many faults and steps have announced that a peer is down
 	// until maps each peer that was down at the latest refresh to the time of its return, or to
 	// never.
-	until   map[string]time.Duration // guarded by mu
-	last    map[string]time.Duration // guarded by mu; when each peer was last down
-	outages []outage                 // guarded by mu; each has more peers down than the one before
-}
-
-// outage is a moment at which a majority of the peers was down.
-type outage struct {
-	at       time.Duration
-	down, of int
-	how      string // "down" (ended or frozen), "cut off", or "down or partitioned" for a mix
+	until map[string]time.Duration // guarded by mu
+	last  map[string]time.Duration // guarded by mu; when each peer was last down
 }
 
 const never = time.Duration(math.MaxInt64)
@@ -123,28 +113,6 @@ func (d *downTracker) downOrRecovering(recovery time.Duration) []string {
 	})
 }
 
-// noteOutage records an outage if a majority of the peers is down. at is the start of the fault
-// that caused it. Only faults that no limit restricts are reported here; see faultStep.inject.
-func (d *downTracker) noteOutage(at time.Duration) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	all := d.crew.Servers()
-	o := outage{at: at, down: len(d.observe(all)), of: len(all), how: "down or partitioned"}
-	// A peer that is down, but neither ended nor frozen, is cut off.
-	endedOrFrozen := slices.DeleteFunc(all, d.crew.Awake)
-	switch len(endedOrFrozen) {
-	case 0:
-		o.how = "cut off"
-	case o.down:
-		o.how = "down"
-	}
-	isMajority := o.down > max(1, o.of/2) // a single peer is never an outage
-	worstSoFar := len(d.outages) == 0 || o.down > d.outages[len(d.outages)-1].down
-	if isMajority && worstSoFar {
-		d.outages = append(d.outages, o)
-	}
-}
-
 // Changing announces a step that may take peers down, or bring them back. The named peers count as down
 // until done is called.
 func (t *Table) Changing(names []string) (done func()) {
@@ -154,23 +122,4 @@ func (t *Table) Changing(names []string) (done func()) {
 		release()
 		t.down.refreshAll()
 	}
-}
-
-// Hint returns advice for a failure at the given time, if chaos without limits had taken a majority
-// of the peers down before it. Few programs promise to survive that. Otherwise, it returns "".
-func (t *Table) Hint(failure time.Duration) string {
-	t.down.mu.Lock()
-	defer t.down.mu.Unlock()
-	for _, o := range slices.Backward(t.down.outages) {
-		if o.at > failure {
-			continue
-		}
-		count := fmt.Sprint(o.down, " of ", o.of)
-		if o.down == o.of {
-			count = fmt.Sprint("all ", o.of)
-		}
-		return fmt.Sprintf(`%s peers were %s at %s; if the program need not survive that, limit chaos with `+
-			`"at WHO", "at most N down", "recovery D" or "keeping RULE"`, count, o.how, record.Seconds(o.at))
-	}
-	return ""
 }

@@ -28,9 +28,6 @@ type Span struct {
 	Gate   *Gate
 	// Limits may be nil.
 	Limits *Limits
-	// Deliberate is set if the step exists to take most peers down. The report of a later failure
-	// then does not advise the user to limit the faults.
-	Deliberate bool
 	// Begun is called once the step has started the clock to which the times of its faults refer.
 	Begun func()
 }
@@ -191,11 +188,8 @@ func (p *faultStep) noteRefusal(d *limitDecision) {
 // stopGrace is the least time for a stop. A member needs some seconds to leave while it is cut off.
 const stopGrace = 5 * time.Second
 
-// inject is the part of injectAndSchedule and takeDownAndRestore that applies a fault. If the fault
-// takes peers down, noteOutage then checks whether a majority is down. Churn skips that, because
-// its line states how many peers are down.
+// inject is the part of injectAndSchedule and takeDownAndRestore that applies a fault.
 func (p *faultStep) inject(ctx context.Context, f chaos.Fault) (end func() error, err error) {
-	at := p.crew.Now()
 	switch {
 	case f.Into == chaos.Stopping: // a kill in the middle of a graceful shutdown
 		_, err = p.interruptTimed(ctx, f, f.Peers[0])
@@ -205,10 +199,6 @@ func (p *faultStep) inject(ctx context.Context, f chaos.Fault) (end func() error
 		_, err = p.crew.InterruptStop(f.Peers[0], killAfter, chaos.KillOptions{Process: true})
 	default:
 		end, err = p.begin(ctx, f, true) // true: the fault comes from Play
-	}
-	mayAdviseLimits := p.churn == nil && !p.Deliberate && len(p.activeLimits()) == 0
-	if mayAdviseLimits && len(chaos.Down(p.crew.Servers(), f)) > 0 {
-		p.down.noteOutage(at)
 	}
 	return end, err
 }

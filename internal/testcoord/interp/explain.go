@@ -1,6 +1,7 @@
 package interp
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -108,7 +109,7 @@ func (c *Coordinator) explain(fail failureInfo, peers []string) record.Explanati
 	}
 	isMaelstromTest := c.opt.Wire != nil && !c.opt.Wire.Lenient
 	if !isMaelstromTest { // "maelstrom test" points to the logs of its nodes instead
-		out.Logged = record.ErrorLines(slices.DeleteFunc(c.LoggedErrors(out.Peers, 0, moment), c.isRecoveredPanic))
+		out.Logged = c.failureLog(run, out).Lines()
 	}
 	if fail.topic.awaits && fail.violatedAt == 0 {
 		out.LastChange = run.LastChange(moment, fail.topic.members)
@@ -123,10 +124,30 @@ func (c *Coordinator) explain(fail failureInfo, peers []string) record.Explanati
 	return out
 }
 
+// failureLog collects the log lines that may explain a failure.
+func (c *Coordinator) failureLog(run *record.Run, failure record.Explanation) (log record.FailureLog) {
+	logged := slices.DeleteFunc(c.LoggedErrors(run.Peers, 0, failure.Moment), c.isRecoveredPanic)
+	log.AtFailed = record.LoggedErrors(logged, failure.Peers, 0, failure.Moment)
+	if faults := run.FaultsBefore(failure.Moment); len(faults) > 0 {
+		log.SinceFault = record.LoggedErrors(logged, run.Peers, faults[0].From, failure.Moment)
+	}
+	if failure.Evidence == nil || failure.Evidence.Value == "" {
+		return log
+	}
+	value := failure.Evidence.Value
+	lines := c.LinesWith(value)
+	if c.SearchLogs != nil {
+		lines = append(lines, c.SearchLogs(value)...)
+	}
+	log.WithValue = slices.DeleteFunc(lines, func(e record.Event) bool { return e.At > failure.Moment })
+	slices.SortStableFunc(log.WithValue, func(a, b record.Event) int { return cmp.Compare(a.At, b.At) })
+	return log
+}
+
 // LoggedErrors returns the errors that some peers have logged between two times.
 func (c *Coordinator) LoggedErrors(peers []string, from, to time.Duration) []record.Event {
-	if c.ErrorLog != nil {
-		return record.LoggedErrors(c.ErrorLog(), peers, from, to)
+	if c.SearchLogs != nil {
+		return record.LoggedErrors(c.SearchLogs(""), peers, from, to)
 	}
 	pending, _ := c.PendingLines()
 	return record.LoggedErrors(slices.Concat(c.Record().Events, pending), peers, from, to)

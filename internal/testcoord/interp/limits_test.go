@@ -188,27 +188,6 @@ wait
 	wantOutput(t, l, `"lab kill a at 1s for 1s" would break`, "a, b would be down")
 }
 
-func TestHintAtLimits(t *testing.T) {
-	t.Parallel()
-	for lines, want := range map[string]string{
-		"faults for 5s\nlab kill all at 1s for 1s\nend":                                        "all 5 peers were down at 1.000 s",
-		"faults for 5s\nlab freeze p1,p2 at 1s for 2s\nlab partition p3 | * at 2s for 1s\nend": "3 of 5 peers were down or partitioned at 2.000 s",
-		"faults for 5s\nlab kill p1,p2 at 1s for 1s\nlab kill p3 at 3s for 1s\nend":            "",
-		"faults at most 5 down for 5s\nlab kill all at 1s for 1s\nend":                         "",
-		"faults for 5s &\nlab kill all at 1s for 1s\nend":                                      "",
-		"lab outage p1 | * for 1m":                                                             "",
-		"lab kill all\nlab restart all":                                                        "",
-	} {
-		l, r, _ := runSuite(t, "peers p[1..5]\nall init\n"+lines+"\np1 fail", testOptions{}, nil)
-		if got, _, _ := strings.Cut(r.Failures()[0].Hint, ";"); got != want {
-			t.Errorf("%q: got the hint %q, want %q", lines, got, want)
-		}
-		if want != "" {
-			wantOutput(t, l, `"at most N down"`)
-		}
-	}
-}
-
 // TestLimitsAndNames checks peers that are named like the words of limits.
 func TestLimitsAndNames(t *testing.T) {
 	t.Parallel()

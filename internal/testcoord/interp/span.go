@@ -19,7 +19,6 @@ func (f *stepRunner) runFaultSource(ctx context.Context, s suite.Span, limits su
 	// keeping evaluates the limit "keeping RULE" before each fault.
 	keeping := f.coord.evaluator.NewKeepingChecker()
 	span := fault.Span{Place: f.step.Place, Length: s.For.V, Limits: f.limits(limits, keeping), Begun: f.signalStarted}
-	_, span.Deliberate = f.step.Action.(*suite.Outage)
 	if s.Between {
 		span.Gate = f.coord.between.Gate
 	}

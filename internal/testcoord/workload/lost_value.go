@@ -18,9 +18,10 @@ import (
 // absent a read that lacks it.
 type lostValueTrace struct {
 	trackedValue
-	have, lack []string // the peers whose latest read had the value, and those whose did not
-	forgot     string   // a peer that lacks the value and had it before, or ""
-	behind     []string // the result of laggingPeers, which the workload fills in
+	have, lack []string      // the peers whose latest read had the value, and those whose did not
+	forgot     string        // a peer that lacks the value and had it before, or ""
+	behind     []string      // the result of laggingPeers, which the workload fills in
+	recovery   time.Duration // how long the final reads waited for the value; 0 omits that
 	lines      []traceLine
 	evidence   record.Evidence
 }
@@ -78,7 +79,7 @@ func (h *history) traceLostValue(v trackedValue, peers []string) *lostValueTrace
 		t.addLine(loss.From, "%s still had the value, but no longer at %.2fs", t.forgot, loss.To.Seconds())
 		t.addEvidence(forgotten)
 	}
-	t.evidence.Loss = loss
+	t.evidence.Loss, t.evidence.Value = loss, strconv.Itoa(v.number)
 	return t
 }
 
@@ -143,7 +144,11 @@ func (t *lostValueTrace) addEvidence(o *operation) {
 // verdict completes the trace, which is about the first lost value, and returns the failure.
 func (t *lostValueTrace) verdict(help string, lost []trackedValue, total int) record.Verdict {
 	have, lack := cmp.Or(strings.Join(t.have, " "), "nobody"), strings.Join(t.lack, " ")
-	t.addLine(t.absent.Start, "%s had the value; %s did not", have, lack)
+	waited := ""
+	if t.recovery > 0 && t.forgot == "" { // the value may only be late
+		waited = fmt.Sprintf(`, after a wait of %s (the "recovery" setting)`, t.recovery)
+	}
+	t.addLine(t.absent.Start, "%s had the value; %s did not%s", have, lack, waited)
 	t.addEvidence(t.absent)
 	details := valueHistory(t.number, t.lines)
 	if len(lost) > 1 {

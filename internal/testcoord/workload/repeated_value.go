@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
@@ -78,7 +79,8 @@ func (w *commandSet) checkRepeats(found record.Verdict) record.Verdict {
 		w.remarks = append(w.remarks, summary)
 	case w.Duplicates == "none":
 		v := repeated[0]
-		return withEvidence(failedVerdict(repeatedValues, "", w.repeatHistory(v), "%s", summary), v.add, v.repeated)
+		found = withEvidence(failedVerdict(repeatedValues, "", w.repeatHistory(v), "%s", summary), v.add, v.repeated)
+		found.Evidence.Value = strconv.Itoa(v.number)
 	default:
 		w.remarks = append(w.remarks, summary+`, which "duplicates none" would forbid`)
 	}
@@ -97,7 +99,7 @@ func (w *commandSet) repeatHistory(v trackedValue) []string {
 		{v.repeated.End, fmt.Sprintf("%s returned it %d times", v.repeated.Peer, v.copies)},
 	}
 	const mostLines = 8
-	for _, f := range w.faults() {
+	for _, f := range w.lab.Record().Until(w.lab.Now()).ShownEpisodes() {
 		if f.During(v.add.Start, v.repeated.End) && len(lines) < mostLines {
 			lines = append(lines, traceLine{f.From, "fault: " + f.Text})
 		}
