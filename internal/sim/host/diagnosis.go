@@ -69,6 +69,7 @@ func (l *simulatedLab) diagnose(w *machine.World, peer string) (d crew.Diagnosis
 	if m == nil {
 		return d
 	}
+	d.ListenAddrs = m.ListenAddrs()
 	byProgram := map[string][]machine.ThreadWait{}
 	for _, p := range m.Processes() {
 		if s, is := p.Instance().(machine.Stackless); is && !p.Client {

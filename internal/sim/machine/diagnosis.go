@@ -2,6 +2,8 @@ package machine
 
 import (
 	"io"
+	"net/netip"
+	"slices"
 	"time"
 )
 
@@ -25,6 +27,19 @@ type UndefinedBehavior struct {
 type ThreadWait struct {
 	State string        // such as "in accept(port 80)" or "running"
 	For   time.Duration // how long its call has been blocked, or 0
+}
+
+// ListenAddrs returns the addresses at which the machine accepts TCP connections, in sorted order.
+func (m *Machine) ListenAddrs() (addrs []netip.AddrPort) {
+	for _, sockets := range m.ports {
+		for _, s := range sockets {
+			if s.listens && s.protocol == TCP {
+				addrs = append(addrs, s.local)
+			}
+		}
+	}
+	slices.SortFunc(addrs, netip.AddrPort.Compare)
+	return slices.Compact(addrs)
 }
 
 // IsFirst reports whether p is the first process of its tree.

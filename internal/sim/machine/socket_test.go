@@ -18,6 +18,17 @@ func greeted(t *testing.T, habits ...string) (*lab, *Process) {
 	return l, server
 }
 
+func TestListenAddrs(t *testing.T) {
+	_, server := greeted(t)
+	if got := server.Machine.ListenAddrs(); len(got) != 1 || got[0].Port() != 7000 {
+		t.Errorf("got %v, want only port 7000", got)
+	}
+	server.Kill()
+	if got := server.Machine.ListenAddrs(); len(got) != 0 {
+		t.Errorf("after a kill, got %v", got)
+	}
+}
+
 func TestEndOfProcessClosesConnections(t *testing.T) {
 	for habit, want := range map[string]string{"silent": "<nil>", "writes": "connection reset by peer"} {
 		for _, end := range []func(*Process){(*Process).Kill, func(p *Process) { p.Signal(15) }} {

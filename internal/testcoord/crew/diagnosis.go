@@ -2,6 +2,7 @@ package crew
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -20,6 +21,8 @@ type Diagnosis struct {
 	Signals []FatalSignal
 	// Waits has a line for each running program of the peer, with the calls in which its threads wait.
 	Waits []string
+	// ListenAddrs are the addresses at which the machine accepts TCP connections.
+	ListenAddrs []netip.AddrPort
 }
 
 // FatalSignal describes the death of a process.
@@ -48,6 +51,17 @@ func (c *Crew) Waits(peers ...string) (lines []string) {
 		}
 	}
 	return phrase.Each(phrase.FirstLines(lines, diagnosisShown), func(line string) string { return record.WaitsLabel + line })
+}
+
+// listenDetails says where a peer listens, because its "ready" line may use another address. It
+// returns nil if no listener is known.
+func (c *Crew) listenDetails(name string) []string {
+	const most = 8
+	addrs := phrase.Each(c.diagnose(name).ListenAddrs, netip.AddrPort.String)
+	if len(addrs) == 0 {
+		return nil
+	}
+	return []string{name + " listens on " + phrase.JoinFirst(addrs, most, ", ")}
 }
 
 // signalsBefore describes the fatal signals at some peers up to a moment. No peers means all.

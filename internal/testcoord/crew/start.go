@@ -110,6 +110,7 @@ func (c *Crew) startTimeoutError(names []string, errs []error, limit time.Durati
 		if f, ok := errors.AsType[*record.Verdict](errs[n]); ok {
 			details = append(details, name+": "+f.Summary)
 		}
+		details = append(details, c.listenDetails(name)...)
 	}
 	details = append(c.Waits(missing...), details...)
 	if !attached {
@@ -199,7 +200,7 @@ func (c *Crew) awaitReady(ctx context.Context, i *instance) error {
 		}
 		details := c.tail(i.process)
 		if !errors.Is(err, ErrNotRun) { // a "ready" line has reached its own timeout
-			details = append(c.Waits(i.peer.Name), details...)
+			details = slices.Concat(c.Waits(i.peer.Name), details, c.listenDetails(i.peer.Name))
 		}
 		return &record.Verdict{Summary: i.peer.Name + " is not ready: " + err.Error(), Kind: notReady, Details: details}
 	}
