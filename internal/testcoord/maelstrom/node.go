@@ -29,11 +29,13 @@ type Node struct {
 	wire *Wire
 	name string
 	in   io.WriteCloser
-	line []byte // the incomplete last line of the output
 	// topology is the last request of this type to an older program with this name, or nil.
 	topology Body
 	// unread and size count the lines that feed has not begun to write, and their bytes.
 	unread, size atomic.Int64
+
+	writing sync.Mutex // held by Write, which then takes the lock of the wire
+	line    []byte     // guarded by writing; the incomplete last line of the output
 
 	changed     *sync.Cond    // has the lock of the wire; signals a change of the fields below
 	since       time.Duration // when the program was connected
@@ -74,6 +76,23 @@ func (w *Wire) Unread(node string) int {
 		return int(n.unread.Load())
 	}
 	return 0
+}
+
+// UnfinishedLine describes what a node has written since its last newline, or returns "".
+func (w *Wire) UnfinishedLine(node string) string {
+	w.mu.Lock()
+	n := w.nodes[node]
+	w.mu.Unlock()
+	if n == nil {
+		return ""
+	}
+	n.writing.Lock()
+	defer n.writing.Unlock()
+	line := bytes.TrimSpace(n.line)
+	if len(line) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s must end each message with a newline; its unfinished line begins with: %s", node, excerpt(line))
 }
 
 // Close disconnects the program. Messages that it has not read are lost, and so are those that it
@@ -151,6 +170,8 @@ func (n *Node) next() [][]byte {
 
 // Write receives output of the program. Lines may arrive in pieces.
 func (n *Node) Write(b []byte) (int, error) {
+	n.writing.Lock()
+	defer n.writing.Unlock()
 	for part := range bytes.Lines(b) {
 		room := maxLine + 1 - len(n.line) // one byte more shows that the line is too long
 		n.line = append(n.line, part[:min(len(part), room)]...)

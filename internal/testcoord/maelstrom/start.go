@@ -25,6 +25,9 @@ func (w *Wire) Init(ctx context.Context, node string) error {
 		defer n.finishInit()
 	}
 	if _, err := c.Call(ctx, node, Body{"type": "init", "node_id": node, "node_ids": w.Nodes}); err != nil {
+		if unfinished := w.UnfinishedLine(node); unfinished != "" {
+			return fmt.Errorf(`the request "init" failed: %w. %s`, err, unfinished)
+		}
 		return fmt.Errorf(`the request "init" failed: %w. Within %s, write a line such as `+
 			`{"src": %q, "dest": "c0", "body": {"type": "init_ok", "in_reply_to": 1}} to stdout, and flush it`,
 			err, patience, node)
