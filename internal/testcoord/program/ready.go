@@ -3,6 +3,7 @@ package program
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"slices"
@@ -121,7 +122,18 @@ func (b *baseProgram) await(ctx context.Context, name string, m crew.Machine, p 
 			waited := time.Since(began)
 			next.Reset(max(sleep.Backoff(ctx, readyEvery, waited), b.interval(ctx, name, p, waited)))
 		case <-ctx.Done():
-			return &record.Verdict{Summary: fmt.Sprintf("ready %s: %v", phrase.Shorten(p.Line.String()), lastErr)}
+			return p.failure(lastErr)
 		}
 	}
+}
+
+// failure returns the error for a probe that has not passed in time.
+func (p Probe) failure(lastErr error) error {
+	summary := fmt.Sprintf("ready %s: %v", phrase.Shorten(p.Line.String()), lastErr)
+	// Trusting the certificate is often not enough, because a run has its own addresses and date.
+	if errors.As(lastErr, new(*tls.CertificateVerificationError)) && p.Line.IsRequest() {
+		curl := Line{"curl", "--fail", "--insecure", p.Line[1]}
+		summary += "; to accept any certificate, use a client, as in: ready " + curl.String()
+	}
+	return &record.Verdict{Summary: summary}
 }
