@@ -16,6 +16,7 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/textfile"
 	"peerlab.example/peerlab/internal/peer/workbench"
+	runnersim "peerlab.example/peerlab/internal/runner/sim"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -202,6 +203,7 @@ func parseSuites(
 		}
 		parsed, err := parse(file, src, *opt)
 		if err != nil {
+			suggestFast(std, r, file, src, *opt)
 			_, _ = fmt.Fprintln(std.Err, err)
 			invalid = append(invalid, invalidSuite{file, err})
 			continue
@@ -209,6 +211,22 @@ func parseSuites(
 		suites = append(suites, parsed)
 	}
 	return suites, invalid.orNil()
+}
+
+// suggestFast prints a line if --fast accepts a suite that r has rejected. That is the easiest way
+// to run it, because it needs neither root, containers nor a change to the suite.
+func suggestFast(std cmdline.Stdio, r runnerAbilities, file string, src []byte, opt suite.Options) {
+	if s, ok := r.(interface{ Engine() sim.Engine }); ok && s.Engine().Fast() {
+		return
+	}
+	if !runnersim.FastAccepts(file, src, opt) {
+		return
+	}
+	advice := "add --fast"
+	if opt.Runner != sim.RunnerName {
+		advice = fmt.Sprintf("use --fast instead of the runner %q", opt.Runner)
+	}
+	_, _ = fmt.Fprintf(std.Err, "%s: to simulate this suite as it is, %s\n", phrase.Clean(file), advice)
 }
 
 func newFmt(std cmdline.Stdio) *cobra.Command {

@@ -79,7 +79,8 @@ func (p *parser) mountSource(l words.Line) (string, error) {
 		source, _ = filepath.Abs(filepath.Join(p.currentDir(), source)) // without a working directory, nothing is found
 	}
 	if isAbsent(source) {
-		return "", words.ErrorAt(l.Col(1), "", "cannot mount %s: there is no file or directory at %q", l.Words[1].Raw, source)
+		return "", words.ErrorAt(l.Col(1), "", "cannot mount %s: there is no file or directory at %q%s",
+			l.Words[1].Raw, source, tildeAdvice(l.Words[1].Text))
 	}
 	if _, err := List(source, "."); err != nil {
 		return "", words.ErrorAt(l.Col(1), "", "cannot mount %s: %v", l.Words[1].Raw, err)

@@ -7,6 +7,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
@@ -85,11 +86,12 @@ func (p *parser) addToProject(word string) error {
 }
 
 func (p *parser) addProjectPath(name string, peers []string) error {
-	if !filepath.IsLocal(name) {
+	from, _ := filepath.Abs(filepath.Join(p.currentDir(), name)) // without a working directory, nothing is found
+	meansHome := strings.HasPrefix(name, "~/") && isAbsent(from)
+	if !filepath.IsLocal(name) || meansHome {
 		return errors.New(`the path must be relative, and inside the suite's directory; ` +
 			`for a project above that, begin the suite with "paths from .."`)
 	}
-	from, _ := filepath.Abs(filepath.Join(p.currentDir(), name)) // without a working directory, nothing is found
 	added := &ProjectPath{Name: path.Clean(filepath.ToSlash(name)), From: from, Peers: peers}
 	added.omitted = slices.Concat(p.Outputs, p.suite.ImageFiles())
 	if err := added.list(); err != nil {

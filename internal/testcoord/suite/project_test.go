@@ -115,6 +115,7 @@ func TestProjectErrors(t *testing.T) {
 	for header, want := range map[string]string{
 		"files a none":                  "2:9: cannot copy none: there is no file or directory",
 		"files ..":                      "paths from ..",
+		"files ~/app":                   "must be relative",
 		"files /etc":                    "must be relative",
 		"files $PORT":                   "the only variables allowed",
 		"files .":                       "1 GiB at huge",
