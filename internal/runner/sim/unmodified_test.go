@@ -95,6 +95,9 @@ func TestGoTestBinaryIsNotReplacedByMain(t *testing.T) {
 }
 
 func TestWhatUnmodifiedProgramsSee(t *testing.T) {
+	inactive := map[string]string{
+		"work/.venv/bin/python3": shellScript, "work/.venv/bin/activate": "", "work/.venv/pyvenv.cfg": "", "work/.venv/lib/a.py": "",
+	}
 	for name, c := range map[string]struct {
 		files                 map[string]string
 		header                string
@@ -127,6 +130,28 @@ func TestWhatUnmodifiedProgramsSee(t *testing.T) {
 			},
 			header: "program ./server",
 			sees:   "$TOP/.pyenv/3/lib/python3/os.py", misses: "$TOP/.pyenv/bin/pyenv", firstIn: "$TOP/.pyenv/3/bin",
+		},
+		"the active virtual environment": {
+			files:  map[string]string{"work/start": shellScript, "bin/python3": shellScript, "pyvenv.cfg": "", "lib/a.py": ""},
+			header: "program ./start",
+			sees:   "$TOP/bin/python3 $TOP/lib/a.py", firstIn: "$TOP/bin",
+		},
+		"a virtual environment without a shell": {
+			files:  map[string]string{"work/a.lab": "", "bin/python3": shellScript, "pyvenv.cfg": ""},
+			header: "program sleep 9",
+			misses: "$TOP/bin/python3", firstIn: standardPath,
+		},
+		"a copied virtual environment": {
+			files: inactive, header: "program sh -c true\nfiles .",
+			sees: "$TOP/work/.venv/bin/python3 $TOP/work/.venv/lib/a.py",
+		},
+		"a visible virtual environment": {
+			files: inactive, header: "program sh -c true\nvisible ./.venv",
+			sees: "$TOP/work/.venv/bin/python3 $TOP/work/.venv/lib/a.py",
+		},
+		"a virtual environment that the suite does not name": {
+			files: inactive, header: "program sh -c true",
+			misses: "$TOP/work/.venv/lib/a.py",
 		},
 		"a conda environment": {
 			files:  map[string]string{"bin/server": shellScript, "conda-meta/history": "", "lib/a.so": "", "notes": ""},
