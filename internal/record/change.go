@@ -82,6 +82,7 @@ type End struct {
 	Duration, Ready time.Duration
 	Interrupted     bool
 	Missed          uint64
+	FullChecksum    string `json:",omitempty"`
 }
 
 // Book collects the record of a run. It is safe for concurrent use.
@@ -246,6 +247,7 @@ func (r *Run) apply(c Change) {
 	case c.End != nil:
 		r.Duration, r.Ready, r.Interrupted, r.Missed = c.End.Duration, c.End.Ready, c.End.Interrupted, c.End.Missed
 		r.Running, r.Phase, r.Simulated, r.Over = nil, "", 0, true
+		r.FullChecksum = c.End.FullChecksum
 		r.Extend(r.Duration)
 	default:
 		r.applyMachineFact(c)

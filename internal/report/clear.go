@@ -28,12 +28,17 @@ const (
 	ownSearch     = `^\{\s*"format": \d+,\s*"verdict": ` // of "peerlab explore"
 	ownPage       = `^<!doctype html>(?s:.*) – peerlab</title>`
 	ownChart      = `^<svg [^>]* class="study">`
+	ownCSV        = `^.*,seed,result,measure,`
+	ownJournal    = `^\{"shard_format":` // of a search or a study
 	anyContent    = ``
 	runDirPattern = `-\d+$` // the name of the directory of one run among several
 )
 
 // fileStartsWith reports whether a regular file begins with a match of the pattern.
-func fileStartsWith(path, pattern string) bool {
+func fileStartsWith(path, pattern string) bool { return fileMatches(path, regexp.MustCompile(pattern)) }
+
+// fileMatches is like fileStartsWith, for a compiled pattern.
+func fileMatches(path string, pattern *regexp.Regexp) bool {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return false // opening a pipe would disturb its reader
 	}
@@ -43,7 +48,7 @@ func fileStartsWith(path, pattern string) bool {
 	}
 	defer file.Close()
 	head, err := io.ReadAll(io.LimitReader(file, 16<<10))
-	return err == nil && regexp.MustCompile(pattern).Match(head)
+	return err == nil && pattern.Match(head)
 }
 
 // HasResults reports whether WriteJUnit, WriteTAP, WriteEvents or a search has written this file.
@@ -102,7 +107,7 @@ func clearRun(dir string) (err error) {
 // ClearStudy removes the files of an earlier study from a directory.
 func ClearStudy(dir string) error {
 	page, runs, charts := filepath.Join(dir, FileStudyPage), filepath.Join(dir, studyRuns), filepath.Join(dir, studyCharts)
-	err := errors.Join(Clear(runs), removeIfMatches(filepath.Join(dir, FileStudyCSV), `^.*,seed,result,measure,`))
+	err := errors.Join(Clear(runs), removeIfMatches(filepath.Join(dir, FileStudyCSV), ownCSV))
 	entries, _ := os.ReadDir(charts) // there are none after an error
 	for _, e := range entries {
 		err = errors.Join(err, removeIfMatches(filepath.Join(charts, e.Name()), ownChart))

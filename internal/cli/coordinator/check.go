@@ -16,6 +16,7 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/textfile"
 	"peerlab.example/peerlab/internal/peer/workbench"
+	"peerlab.example/peerlab/internal/report"
 	runnersim "peerlab.example/peerlab/internal/runner/sim"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -185,6 +186,7 @@ func parseSuites(
 	about := r.About()
 	opt.Table, opt.Runners, opt.Runner, opt.Lacks, opt.Facts = table, Runners(), about.Name, r.Lacks, machineFacts(about)
 	opt.Runners[slices.Index(runnerNames(), about.Name)] = about // the chosen runner's abilities depend on its flags
+	opt.IsOwnFile = report.IsOwnFile
 	if opt.Read == nil {
 		opt.Read = readOnce()
 	}

@@ -3,7 +3,6 @@ package coordinator
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"os"
@@ -29,20 +28,20 @@ import (
 // This file implements "peerlab lab --at", which opens a prompt at any time of a simulated run. It
 // also builds the commands that a failed run prints for reproducing it.
 //
-// A seed reproduces a run only with the same program and suite. A printed command therefore has
-// their checksums in --sums, and is rejected if either has changed.
+// Another program, suite or library can give a seed another run. A printed command therefore has
+// checksums in --sums, with which the replay is compared.
 
 // replayFlags holds --at and --sums, which select a time in a simulated run.
 type replayFlags struct {
 	at   time.Duration
-	sums string // PROGRAM-SUITE, as in 1f0c22ab-90aa417d; a third may follow after realFilesMark
+	sums string // see runnersim.Sums
 }
 
 // addReplayFlags adds --at and --sums, and the flags that are needed to reproduce the run.
 func (f *runFlags) addReplayFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.DurationVar(&f.replay.at, "at", 0, "simulate FILE.lab, and open the prompt at this `TIME` of the run")
-	flags.StringVar(&f.replay.sums, "sums", "", "reject a program or suite that does not match these `CHECKSUMS`")
+	flags.StringVar(&f.replay.sums, "sums", "", "compare the run with the original, which has these `CHECKSUMS`")
 	f.addLimits(flags)
 	cmdline.GroupFlags(cmd, "simulated run")
 }
@@ -92,7 +91,7 @@ func buildFlagsHint(r runnerInfo, testSuite *suite.Suite) []string {
 // may be nil.
 func replayCommand(r runnerInfo, s *lab.Setup, testSuite *suite.Suite, seed uint64, at time.Duration, run *record.Run) string {
 	simulated, ok := r.(interface {
-		Sums(*suite.Suite) (string, error)
+		Sums(*suite.Suite, *record.Run) (*runnersim.Sums, error)
 	})
 	if !ok {
 		return ""
@@ -101,26 +100,13 @@ func replayCommand(r runnerInfo, s *lab.Setup, testSuite *suite.Suite, seed uint
 	if !deterministic {
 		return ""
 	}
-	sums, err := simulated.Sums(testSuite)
+	sums, err := simulated.Sums(testSuite, run)
 	if err != nil {
 		return ""
 	}
-	words := append([]string{"lab", "--at", prompt.Seconds(at), "--sums", sums + realFilesSum(run)},
+	words := append([]string{"lab", "--at", prompt.Seconds(at), "--sums", sums.String()},
 		reproduceFlags(runnerFlags, s, seed)...)
 	return commandLine(words, testSuite.File)
-}
-
-// realFilesMark precedes the third checksum of --sums, which covers the host files that the run
-// read. Those are only known after the run.
-const realFilesMark = "+"
-
-// realFilesSum returns realFilesMark and the checksum of the host files that a run has read. It
-// returns "" if run is nil or has read no such files.
-func realFilesSum(run *record.Run) string {
-	if run == nil || len(run.RealFiles) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("%s%.4x", realFilesMark, sha256.Sum256(fmt.Append(nil, run.RealFiles)))
 }
 
 // openReplay simulates a suite, and opens the prompt at a moment of the run.
@@ -135,22 +121,9 @@ func (s *session) openReplay(ctx context.Context, job *lab.Job) error {
 	if err := simulated.NeedDeterminism("--at"); err != nil {
 		return withExitCode(err)
 	}
-	sums, _, hasRealFiles := strings.Cut(f.replay.sums, realFilesMark)
-	if f.replay.sums != "" {
-		if err := simulated.CheckSums(sums, testSuite); err != nil {
-			return cmdline.UsageError(err)
-		}
-	}
-	book := record.New(s.head(job))
-	stop := showReplay(ctx, book, cmdline.NoticePrinter(s.std.Err))
-	run, err := simulated.Replay(ctx, job.Setup, spec, book)
-	stop()
+	run, err := s.checkedReplay(ctx, simulated, job, spec)
 	if err != nil {
-		return withExitCode(err)
-	}
-	if hasRealFiles && sums+realFilesSum(run.Run) != f.replay.sums {
-		const text = "changed since the original run: an unmodified program, or a file that it reads; rerun the suite to get a new command"
-		return cmdline.UsageError(errors.New(text))
+		return err
 	}
 	if !run.Run.Settings.Deterministic {
 		job.Say("this run is not deterministic, so each jump in time may show a different execution")
@@ -167,6 +140,34 @@ func (s *session) openReplay(ctx context.Context, job *lab.Job) error {
 		err = cmdline.Exit{Code: cmdline.Failed}
 	}
 	return err
+}
+
+// checkedReplay simulates a spec, and compares its run with --sums.
+func (s *session) checkedReplay(ctx context.Context, r *runnersim.Runner, job *lab.Job, spec *sim.Spec) (_ *sim.Replay, err error) {
+	var want *runnersim.Sums
+	if text := s.flags.replay.sums; text != "" {
+		if want, err = runnersim.ParseSums(text); err != nil {
+			return nil, cmdline.UsageError(fmt.Errorf("--sums: %w", err))
+		}
+	}
+	book := record.New(s.head(job))
+	stop := showReplay(ctx, book, cmdline.NoticePrinter(s.std.Err))
+	replay, err := r.Replay(ctx, job.Setup, spec, book)
+	stop()
+	if want == nil || ctx.Err() != nil {
+		return replay, withExitCode(err)
+	}
+	var run *record.Run // stays nil after an error, which a changed input may explain
+	if err == nil {
+		run = replay.Run
+	}
+	switch difference := r.CheckSums(want, job.Suite, run); {
+	case errors.Is(difference, runnersim.ErrOtherRun): // no error, or a nondeterministic run could never open
+		job.Say("%v", difference)
+	case difference != nil:
+		return nil, cmdline.UsageError(errors.Join(err, difference))
+	}
+	return replay, withExitCode(err)
 }
 
 // showReplay regularly prints the progress of the run that book records, until stop is called.

@@ -105,27 +105,43 @@ func (f *searchSession) savedFailures() map[uint64]*record.Run {
 	return saved
 }
 
-// realBuildChecksum returns the checksum of what real peers run: this program, and the files that
-// the suite names.
-func (f *searchSession) realBuildChecksum() (string, error) {
-	executable, err := os.Executable()
-	paths := append(namedFiles(f.explore.Suite), executable)
+// realChecksums returns the checksums of what real peers use. build covers this program and the
+// files that the suite names, and project the copies from "files" lines.
+func (f *searchSession) realChecksums() (build, project string, err error) {
+	suites := []*suite.Suite{f.explore.Suite}
 	if f.isStudy() {
 		for _, p := range f.grid.Points {
-			paths = append(paths, namedFiles(p.Suite)...)
+			suites = append(suites, p.Suite)
 		}
 	}
+	var named, copied []string
+	for _, s := range suites {
+		named = append(named, namedFiles(s)...)
+		for _, p := range s.Project {
+			copied = append(copied, phrase.Each(p.Entries, func(e suite.Entry) string { return e.From })...)
+		}
+	}
+	executable, err := os.Executable()
+	return contentChecksum(append(named, executable)), contentChecksum(copied), err
+}
+
+// contentChecksum returns a checksum of files. It skips those to which this command's output is
+// redirected, such as nohup.out.
+func contentChecksum(paths []string) string {
+	stdout, _ := os.Stdout.Stat() // nil is the same as no file
+	stderr, _ := os.Stderr.Stat()
 	sum := sha256.New()
 	for _, path := range slices.Compact(slices.Sorted(slices.Values(paths))) {
-		if info, _ := os.Stat(path); info == nil || !info.Mode().IsRegular() {
-			continue // it may exist only in an image
+		info, _ := os.Stat(path) // it may exist only in an image
+		if info == nil || !info.Mode().IsRegular() || os.SameFile(info, stdout) || os.SameFile(info, stderr) {
+			continue
 		}
 		if file, err := os.Open(path); err == nil { // the run reports a file that it cannot read
 			_, _ = io.Copy(sum, file)
 			_ = file.Close()
 		}
 	}
-	return fmt.Sprintf("%x", sum.Sum(nil)), err
+	return fmt.Sprintf("%x", sum.Sum(nil))
 }
 
 // namedFiles returns the paths of the programs and files that a suite names, with the source files
@@ -137,9 +153,6 @@ func namedFiles(testSuite *suite.Suite) (paths []string) {
 			inPath, _ := exec.LookPath(path)
 			paths = append(append(paths, cmp.Or(inPath, path)), sources...)
 		}
-	}
-	for _, p := range testSuite.Project {
-		paths = append(paths, phrase.Each(p.Entries, func(e suite.Entry) string { return e.From })...)
 	}
 	for _, c := range testSuite.Copies {
 		paths = append(paths, phrase.Each(c.Entries, func(e suite.Entry) string { return e.From })...)

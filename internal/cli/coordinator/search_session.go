@@ -65,8 +65,8 @@ func (f *searchSession) checkRunner(cmd *cobra.Command) error {
 func (f *searchSession) readSuite(
 	ctx context.Context, std cmdline.Stdio, apps []func() app.App, file string, params map[string]string,
 ) (*suite.Suite, error) {
-	f.setup.Suites.Outputs = append(f.setup.Suites.Outputs, f.dir, f.out, f.merge)
-	f.real.Suites.Outputs = f.setup.Suites.Outputs
+	f.setup.Suites.OutputDirs = []string{f.dir, f.out}
+	f.real.Suites.Outputs, f.real.Suites.OutputDirs = f.setup.Suites.Outputs, f.setup.Suites.OutputDirs
 	if f.real.isReal() {
 		return f.real.readSuite(std, apps, file, params)
 	}

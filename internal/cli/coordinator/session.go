@@ -228,7 +228,8 @@ func (s *session) parse(paths []string) (suites []*suite.Suite, err error) {
 	}
 	s.fileStamps = map[string]string{}
 	f.Suites.Params = f.set
-	f.Suites.Outputs = append(f.Suites.Outputs, f.logs, f.dump, f.reports.dir, f.reports.junit, f.reports.tap, f.reports.json)
+	f.Suites.Outputs = append(f.Suites.Outputs, f.reports.junit, f.reports.tap, f.reports.json)
+	f.Suites.OutputDirs, f.Suites.LogDir = []string{f.logs, f.dump, f.reports.dir}, f.logs
 	f.Suites.Read = func(file string) ([]byte, error) {
 		if f.source != nil && file == files[0] {
 			return f.source, nil

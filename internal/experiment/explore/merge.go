@@ -120,6 +120,8 @@ func (m *shardMerger) checkOrigin(s *shardFile) error {
 		return errors.New("written for a different suite; use the same path and text, and the same flags, such as " + flags)
 	case s.Origin.Build != m.want.Build:
 		return errors.New("written by a different build; use the same peerlab, Go and programs for all runs")
+	case s.Origin.Files != m.want.Files:
+		return errors.New(`a file that "files" copies was added, changed or removed; undo that, or start again`)
 	}
 	return m.checkRealFiles(s)
 }

@@ -36,6 +36,8 @@ func (s Shard) Count(first, last uint64) uint64 {
 type Origin struct {
 	Suite string `json:"suite"` // with its path, params and flags
 	Build string `json:"build"`
+	// Files covers all that "files" lines copy to real peers. It is empty for a simulation.
+	Files string `json:"files,omitempty"`
 	// ChangedFiles takes the checksums of the real files that simulated programs have read, and
 	// returns the files that differ on this computer. It may be nil.
 	ChangedFiles func(sums map[string]string) []string `json:"-"`

@@ -38,12 +38,12 @@ func TestReplayNamesTheChangedImage(t *testing.T) {
 	if recorded := s.Settings(of).Images; b.User != 7 || recorded["./b.tar"] != b.ID {
 		t.Errorf("b runs %+v, and the results have %v", b, recorded)
 	}
-	sums, err := s.Sums(of)
+	sums, err := s.Sums(of, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	load("8")
-	if err := s.CheckSums(sums, of); !strings.Contains(fmt.Sprint(err), "run: the image ./b.tar;") {
+	if err := s.CheckSums(sums, of, nil); !strings.Contains(fmt.Sprint(err), "run: the image ./b.tar;") {
 		t.Errorf("got %v, want only ./b.tar as changed", err)
 	}
 }

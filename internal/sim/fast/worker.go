@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 	"testing"
 	"time"
 
@@ -92,6 +93,15 @@ func (w *worker) run(ctx context.Context, out io.Writer) (end *sim.TaskResult) {
 func (w *worker) sends(c record.Change) bool {
 	spec := w.task.Spec
 	return spec.ShowsEvents || spec.ReadsEvents || c.Event == nil || c.Event.GetFault() != nil
+}
+
+// checksum returns the checksum of a run that has failed or is replayed, or else "". The pool cannot
+// compute it, because it does not get all events.
+func (s *simulation) checksum(run *record.Run) string {
+	if run.OK() && !s.spec.Keep {
+		return ""
+	}
+	return run.Checksum(strings.NewReplacer(s.root, "", s.rootID, "").Replace)
 }
 
 // simulate runs a simulation in virtual time. It panics in case of a deadlock. Goroutines that

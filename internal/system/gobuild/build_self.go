@@ -27,7 +27,7 @@ type Own struct {
 // labels returns the keys that lead to the build in the cache: one that all versions of the binary
 // share, and one for this version.
 func (o Own) labels(t Target) (anyVersion, thisVersion string, err error) {
-	id, err := programID(o.file)
+	id, err := ProgramID(o.file)
 	if err != nil {
 		return "", "", fmt.Errorf("read this program: %w", err)
 	}

@@ -75,8 +75,8 @@ var buildID = regexp.MustCompile(`[\w-]{20}(/[\w-]{20}){3}`)
 
 const idWithin = 32 << 10
 
-// programID returns a checksum of a program from the go command, usually without reading all of it.
-func programID(program string) (string, error) {
+// ProgramID returns a checksum of a program from the go command, usually without reading all of it.
+func ProgramID(program string) (string, error) {
 	file, err := os.Open(program)
 	if err != nil {
 		return "", err

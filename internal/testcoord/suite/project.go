@@ -34,6 +34,7 @@ type ProjectPath struct {
 	byName  map[string]int // indexes in Entries
 	bytes   int64
 	omitted []string // Options.Outputs, and the files of images
+	output  ownOutput
 }
 
 func (pp *ProjectPath) isFor(peer string) bool {
@@ -94,6 +95,7 @@ func (p *parser) addProjectPath(name string, peers []string) error {
 	}
 	added := &ProjectPath{Name: path.Clean(filepath.ToSlash(name)), From: from, Peers: peers}
 	added.omitted = slices.Concat(p.Outputs, p.suite.ImageFiles())
+	added.output = ownOutput{isOwnFile: p.IsOwnFile, files: p.Outputs, dirs: p.OutputDirs, logDir: p.LogDir, peers: p.Names.Peers}
 	if err := added.list(); err != nil {
 		return err
 	}

@@ -27,18 +27,6 @@ func IsNeverCopied(name string) bool {
 	return name == ".git" || name == "__pycache__" || searchResult.MatchString(name)
 }
 
-// DumpMarker is the file that identifies the directory of a peer in a dump.
-const DumpMarker = ".peerlab-dump"
-
-// isDump reports whether a directory is that of a peer in a dump, or has nothing but dumps. "files"
-// skips it, because it would change later runs of the seed, and give its secrets to all peers.
-func isDump(dir string) bool {
-	inside, _ := os.ReadDir(dir) // addContents reports an error
-	isMarker := func(e fs.DirEntry) bool { return e.Name() == DumpMarker }
-	isOther := func(e fs.DirEntry) bool { return !e.IsDir() || !isDump(filepath.Join(dir, e.Name())) }
-	return slices.ContainsFunc(inside, isMarker) || len(inside) > 0 && !slices.ContainsFunc(inside, isOther)
-}
-
 // projectListing fills a ProjectPath.
 type projectListing struct {
 	*ProjectPath
@@ -51,7 +39,7 @@ func (s *Suite) WithCurrentProject() (*Suite, error) {
 	current := *s
 	current.Project = nil
 	for _, old := range s.Project {
-		pp := &ProjectPath{Name: old.Name, From: old.From, Peers: old.Peers, omitted: old.omitted}
+		pp := &ProjectPath{Name: old.Name, From: old.From, Peers: old.Peers, omitted: old.omitted, output: old.output}
 		if err := pp.list(); err != nil {
 			return nil, fmt.Errorf("cannot copy %s: %w", pp.Name, err)
 		}
@@ -67,7 +55,7 @@ func (s *Suite) ProjectChanged() bool {
 	return err != nil || !slices.EqualFunc(s.Project, current.Project, sameVersion)
 }
 
-// list finds the entries, except for the outputs of the run and its images.
+// list finds the entries, except for peerlab's output and the suite's images.
 func (pp *ProjectPath) list() error {
 	if isAbsent(pp.From) {
 		return fmt.Errorf("there is no file or directory %s", pp.From)
@@ -77,6 +65,9 @@ func (pp *ProjectPath) list() error {
 		if info, err := os.Stat(file); err == nil {
 			skipped = append(skipped, info)
 		}
+	}
+	if pp.Name != "." && !isOneOf(pp.From, pp.output.dirs) && pp.output.fills(pp.From) {
+		pp.output = ownOutput{} // the line asks for an earlier report
 	}
 	pp.byName = map[string]int{}
 	l := projectListing{pp, withoutLinks(pp.From), sha256.New()}
@@ -117,7 +108,7 @@ func (l projectListing) addContents(dir Entry, skipped []fs.FileInfo) error {
 		base, kind := inside[i].Name(), inside[i].Type()
 		from, name := filepath.Join(dir.From, base), path.Join(dir.Name, base)
 		switch {
-		case IsNeverCopied(base), kind.IsDir() && isDump(from):
+		case IsNeverCopied(base), l.output.has(dir.From, inside[i]):
 		case kind.IsDir() || kind.IsRegular():
 			err = l.add(from, name, skipped)
 		case kind == fs.ModeSymlink && !isAbsent(from):
