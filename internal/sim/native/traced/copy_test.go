@@ -32,6 +32,7 @@ func (l *lab) switchToCopy() error {
 func runWithCopies(t *testing.T, program, arg string, copying bool) (lines []string, copies int) {
 	l := newLab(t, 1, program)
 	l.SanitizerReported = func(_ *machine.World, _ *machine.Process, report string) { l.out.WriteString(report) }
+	l.start("/bin/sleep", "1h") // alone on its machine, a short program would end in its first turn
 	id := l.start(strings.Fields("/program " + arg)...).ID
 	for logged := 0; l.Process(id) != nil && l.Now() < time.Hour; {
 		if logged < l.log.Len() {

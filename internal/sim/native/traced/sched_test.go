@@ -62,3 +62,10 @@ func TestFilesThatRuntimesProbe(t *testing.T) {
 		cat /sys/devices/system/clocksource/*/current_clocksource /sys/kernel/mm/transparent_hugepage/hpage_pmd_size`)
 	l.want(t, time.Second, "63677270\nmax 100000\nmax\ntsc\n2097152\n")
 }
+
+func TestStepsThatDependOnTheComputerTakeNoTime(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, 1, compile(t, "testdata/free.c"))
+	l.shell("/program 100; /program 1000")
+	l.want(t, time.Second, "free\ntime passes\n")
+}
