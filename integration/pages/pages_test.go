@@ -186,7 +186,7 @@ func like(want string) *regexp.Regexp {
 }
 
 // bySeed matches the words of an output that depend on the seed.
-var bySeed = regexp.MustCompile(`\d[\w.]*|(kill|stop|move) .*|graceful stop|\b(alice|bob|carol|faults?|seeds?)\b`)
+var bySeed = regexp.MustCompile(`\d[\w.]*|(kill|stop|move) .*|graceful stop| instead of \d+|\b(alice|bob|carol|faults?|seeds?)\b`)
 
 // likeAnySeed is like like, but allows other numbers and peers, and further lines.
 func likeAnySeed(want string) *regexp.Regexp {

@@ -47,7 +47,7 @@ func TestNew(t *testing.T) {
 		t.Errorf("want %q in\n%s", want, out)
 	}
 	for suite, want := range map[string]string{
-		"lossy":   `(?s)with 1 fault instead of \d+, .*\n +lab +loss .* -labseed 1\n`,
+		"lossy":   `(?s)with 1 fault( instead of \d+)?, .*\n +lab +loss .* -labseed 1\n`,
 		"never":   `never true in any run`,
 		"vacuous": `has no verdict`,
 	} {

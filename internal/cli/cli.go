@@ -123,8 +123,8 @@ func newRoot(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	}
 	cmdline.GroupCommands(root, "Peers and discovery", "bootstrap", "peer")
 	cmdline.GroupCommands(root, "Consoles", "console", "lab")
-	cmdline.GroupCommands(root, "Testing", "run", "explore", "study", "check", "fmt", "debug", "report", "predict",
-		"coordinator", "maelstrom", "new", "supervise")
+	cmdline.GroupCommands(root, "Testing", "run", "explore", "check", "new", "fmt", "debug", "report", "study",
+		"predict", "maelstrom", "coordinator", "supervise")
 	cmdline.GroupCommands(root, "Production", "certs")
 	cmdline.GroupCommands(root, "This program", "completion", "version")
 	cmdline.NameProgram(root)

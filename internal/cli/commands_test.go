@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -169,6 +170,9 @@ func TestHelpBeginsWithWhatPeopleNeed(t *testing.T) {
 		if help := succeeds(t, args...); strings.Contains(help, "\nCommands:") || !strings.Contains(help, "\n"+group) {
 			t.Errorf("%q: each command must be in a group:\n%s", args, help)
 		}
+	}
+	if help := succeeds(t, "--help"); !regexp.MustCompile(`Testing:\n  run .*\n  explore .*\n  check `).MatchString(help) {
+		t.Errorf("run, explore and check must be the first commands for testing:\n%s", help)
 	}
 	for _, name := range []string{"run", "explore"} {
 		_, rest, _ := strings.Cut(succeeds(t, "coordinator", name, "--help"), "\nExamples:")

@@ -87,7 +87,7 @@ func (o *Overload) Warnings(m record.Measure) []record.Warning {
 	if distorted == 0 || float64(distorted) < valuesFraction*float64(m.Count) {
 		return nil
 	}
-	const text = "the CPU was overloaded while measuring %d of %s, so those values are unreliable; use fewer peers, or --runner sim"
+	const text = "the CPU was overloaded while measuring %d of %s, so those values are unreliable; use fewer peers, or --fast"
 	return []record.Warning{record.Overloaded.At(nil, text, distorted, phrase.Counted(m.Count, "value"))}
 }
 
@@ -97,6 +97,6 @@ func (o *Overload) RunWarning(from, to time.Duration, force bool) *record.Warnin
 	if !force && (lack < shortestOverload || !o.distorts(from, to)) {
 		return nil
 	}
-	const text = "the CPU was overloaded for %s of %s, so timings are unreliable; use fewer peers, more cores, or --runner sim"
+	const text = "the CPU was overloaded for %s of %s, so timings are unreliable; use fewer peers, more cores, or --fast"
 	return new(record.Overloaded.At(nil, text, phrase.Duration(lack), phrase.Duration(to-from)))
 }

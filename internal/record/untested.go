@@ -97,7 +97,7 @@ func Untested(keptUnsynced bool, withoutLoad string, kills KillsMet, duringFault
 		parts = append(parts, fmt.Sprintf("kills, stops and freezes during %q (%s)", command, hint))
 	}
 	if n := duringFaults; n.fewSucceeded() {
-		parts = append(parts, fmt.Sprintf("progress during faults (only %d of %d requests succeeded)", n.OK, n.Requests))
+		parts = append(parts, fmt.Sprintf("progress during faults (%d of %d requests succeeded)", n.OK, n.Requests))
 	}
 	if txns.Serial() {
 		parts = append(parts, `isolation (no two transactions overlapped; raise "concurrency" and "rate", or add clients)`)

@@ -16,9 +16,9 @@ func TestUntested(t *testing.T) {
 		{false, 0, 0, ""},
 		{false, 19, 0, ""},
 		{false, 100, 30, ""},
-		{false, 100, 29, "not tested: progress during faults (only 29 of 100 requests succeeded)"},
+		{false, 100, 29, "not tested: progress during faults (29 of 100 requests succeeded)"},
 		{true, 0, 0, "not tested: power loss ("},
-		{true, 20, 0, "), progress during faults (only 0 of 20"},
+		{true, 20, 0, "), progress during faults (0 of 20"},
 	} {
 		r := &Run{
 			KeptUnsynced: tt.keptUnsynced, Peers: []string{"alice"}, Duration: time.Minute,

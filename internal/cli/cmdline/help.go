@@ -41,10 +41,18 @@ func MoveFlags(flags *pflag.FlagSet, heading string, names ...string) {
 	}
 }
 
+// commandOrder is the annotation that lists the subcommands in the order of the help. cobra sorts
+// them by name, and only a global variable turns that off.
+const commandOrder = "order"
+
 // GroupCommands puts the subcommands with these names under a heading. Headings appear in the order
-// of the calls.
+// of the calls, and commands in the order of the names.
 func GroupCommands(parent *cobra.Command, heading string, names ...string) {
 	parent.AddGroup(&cobra.Group{ID: heading, Title: heading})
+	if parent.Annotations == nil {
+		parent.Annotations = map[string]string{}
+	}
+	parent.Annotations[commandOrder] += " " + strings.Join(names, " ")
 	for _, c := range parent.Commands() {
 		if slices.Contains(names, c.Name()) {
 			c.GroupID = heading
@@ -83,8 +91,12 @@ func UsageFunc(std Stdio) func(*cobra.Command) error {
 }
 
 func writeCommands(w io.Writer, parent *cobra.Command, group *cobra.Group) {
+	order := strings.Fields(parent.Annotations[commandOrder])
+	commands := slices.SortedStableFunc(slices.Values(parent.Commands()), func(a, b *cobra.Command) int {
+		return slices.Index(order, a.Name()) - slices.Index(order, b.Name())
+	})
 	var rows strings.Builder
-	for _, c := range parent.Commands() {
+	for _, c := range commands {
 		if c.IsAvailableCommand() && c.GroupID == group.ID {
 			fmt.Fprintf(&rows, "  %-*s  %s\n", c.NamePadding(), c.Name(), c.Short)
 		}

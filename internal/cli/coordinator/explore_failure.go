@@ -144,7 +144,7 @@ func (f *exploreCommand) longerShrinkHint(s *explore.Shrunk) string {
 
 // faultLines lists the faults of a failure, and says how far shrinking has come.
 func (f *exploreCommand) faultLines(s *explore.Shrunk) []string {
-	lines := []string{fmt.Sprintf("with %s instead of %d:", phrase.Counted(len(s.Faults), "fault"), s.From)}
+	lines := []string{"with " + s.FaultCount() + ":"}
 	lines = append(lines, indent("  ", phrase.FirstLines(phrase.Each(s.Faults, record.TimedFault.String), faultsShown))...)
 	_, deterministic := f.ReproduceFlags()
 	singleConfirmedFault := s.From <= 1 && s.Repeats // it needs no remark

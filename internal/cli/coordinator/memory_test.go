@@ -42,7 +42,7 @@ func TestDemand(t *testing.T) {
 		{"none", placed{"sim", sim.OneProcess}, 1000 * fastPeerBytes, "try fewer peers"},
 		{"lan", placed{"sim", sim.OneProcess}, 1000*fastPeerBytes + 1e6*memberPairBytes, `try fewer peers, or "profile none"`},
 		{"none", placed{"sim", sim.WebAssembly}, 1000 * machinePeerBytes, "try fewer peers, or --fast"},
-		{"none", placed{name: "process"}, 1000 * realPeerBytes, "try fewer peers, or --runner sim --fast"},
+		{"none", placed{name: "process"}, 1000 * realPeerBytes, "try fewer peers, or --fast"},
 		{"none", placed{name: "kubernetes"}, 0, "try fewer peers"},
 	} {
 		var d memoryEstimate

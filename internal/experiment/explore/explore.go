@@ -95,6 +95,8 @@ type explorer struct {
 	durations []*pooledValues // guarded by mu; from the runs that passed
 	// realFiles is guarded by mu. It has the first checksum of each file in record.Run.RealFiles.
 	realFiles map[string]string
+	// shrinkRuns is guarded by mu. It counts the candidates that all shrinkers have tried.
+	shrinkRuns int
 }
 
 // errFound ends a search that needs only one failure.

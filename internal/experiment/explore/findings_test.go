@@ -132,3 +132,13 @@ func TestGroupKeepsTheMomentOfAFailure(t *testing.T) {
 		t.Errorf("got %s, want %s, as after a single run", got, want)
 	}
 }
+
+func TestFaultCountComparesOnlyDifferentNumbers(t *testing.T) {
+	t.Parallel()
+	for from, want := range map[int]string{1: "1 fault", 9: "1 fault instead of 9"} {
+		s := Shrunk{From: from, Faults: make([]record.TimedFault, 1)}
+		if got := s.FaultCount(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"peerlab.example/peerlab/internal/chaos"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -46,6 +47,15 @@ type Shrunk struct {
 	// steps is the path of the shrinking: first the suite with all faults, and then each smaller
 	// one that has failed. Only real runs need it, to back up if the last one fails too rarely.
 	steps []candidate
+}
+
+// FaultCount returns "2 faults instead of 9", or only "2 faults" if shrinking has removed none.
+func (s *Shrunk) FaultCount() string {
+	count := phrase.Counted(len(s.Faults), "fault")
+	if len(s.Faults) == s.From {
+		return count
+	}
+	return fmt.Sprintf("%s instead of %d", count, s.From)
 }
 
 // candidate is a suite with some of the faults.
@@ -169,7 +179,6 @@ type shrinker struct {
 	Shrunk
 	group *Group
 	limit time.Duration // if not 0, shortens the "faults" blocks to this length
-	runs  int           // how many candidates it has tried
 	// passed has the texts that did not show the failure, so that none runs twice.
 	passed map[string]bool
 	// omitPowerCutHeader leaves out the suite's header line that makes kills cut the power.
@@ -266,8 +275,9 @@ func (s *shrinker) failsWithinLimits(ctx context.Context, faults []record.TimedF
 	}
 	run, failure := s.attempt(ctx, v)
 	s.mu.Lock()
-	s.runs++
-	s.cfg.Status(fmt.Sprintf("seed %d: shrinking, run %d; faults left: %d", s.Origin, s.runs, len(s.Faults)))
+	s.shrinkRuns++
+	s.cfg.Status(fmt.Sprintf("shrinking, run %d: tried %s of seed %d",
+		s.shrinkRuns, phrase.Counted(len(faults), "fault"), s.Origin))
 	s.mu.Unlock()
 	same := ctx.Err() == nil && failure != nil && failure.key == s.group.key
 	if beyondLimits(run) {

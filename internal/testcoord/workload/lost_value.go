@@ -143,12 +143,16 @@ func (t *lostValueTrace) addEvidence(o *operation) {
 
 // verdict completes the trace, which is about the first lost value, and returns the failure.
 func (t *lostValueTrace) verdict(help string, lost []trackedValue, total int) record.Verdict {
-	have, lack := cmp.Or(strings.Join(t.have, " "), "nobody"), strings.Join(t.lack, " ")
+	have, lack := strings.Join(t.have, " "), strings.Join(t.lack, " ")
 	waited := ""
 	if t.recovery > 0 && t.forgot == "" { // the value may only be late
 		waited = fmt.Sprintf(`, after a wait of %s (the "recovery" setting)`, t.recovery)
 	}
-	t.addLine(t.absent.Start, "%s had the value; %s did not%s", have, lack, waited)
+	if have == "" {
+		t.addLine(t.absent.Start, "%s did not have the value%s", lack, waited)
+	} else {
+		t.addLine(t.absent.Start, "%s had the value; %s did not%s", have, lack, waited)
+	}
 	t.addEvidence(t.absent)
 	details := valueHistory(t.number, t.lines)
 	if len(lost) > 1 {
