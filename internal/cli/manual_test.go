@@ -27,7 +27,8 @@ var (
 func TestSuitesInTheManual(t *testing.T) {
 	need.Unix(t, "executable scripts")
 	dir := t.TempDir()
-	for _, name := range []string{"server", "server-1", "server-2", "migrate", "redis-cli", "python3", "server.py", "ring.jq"} {
+	files := []string{"server", "server-1", "server-2", "migrate", "redis-cli", "python3", "server.py", "test_set.py", "ring.jq"}
+	for _, name := range files {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\ntrue\n"), 0o700); err != nil {
 			t.Fatal(err)
 		}

@@ -31,7 +31,7 @@ func newDebug(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 		Use:   "debug SUITE",
 		Short: "replay a --fast seed under Delve, or open its failure in gdb",
 		Long: "Runs a suite as --fast does, but under Delve. Virtual time is paused at a breakpoint.\n" +
-			"If the peers have no Go source, it opens gdb on a core file of the peer that crashed, or that you choose.\n" +
+			"Without Go source, it opens gdb on a core file of the peer that crashed, or that you choose.\n" +
 			"Each failed run with --fast prints such a command.\n\nTo make Delve break only in one peer, after a given time:\n\n" +
 			"  " + fmt.Sprintf(breakpointHint, "alice") + "\n\n" +
 			"Exit codes: 0 the debugger has exited, 1 it or the build failed, 2 invalid suite or flag.",
