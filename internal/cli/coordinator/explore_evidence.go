@@ -21,7 +21,7 @@ import (
 func briefReasons(g *explore.Group) []string {
 	// A failure that belongs to no line of the suite, such as a crash or a data race, has only its
 	// stack traces as evidence, so they get more room.
-	if g.Line == 0 && !exitedAfterLoss(g.Details) {
+	if g.Line == 0 && !g.ExitedAfterLoss {
 		return failureReasons(g, detailsShown)
 	}
 	all := slices.DeleteFunc(slices.Clone(g.Details), func(line string) bool {
@@ -61,15 +61,6 @@ func briefReasons(g *explore.Group) []string {
 		return all
 	}
 	return append([]string{g.Why}, all...)
-}
-
-// exitedAfterLoss reports whether the evidence of a crash names a file that a power loss has changed,
-// and has no indented line, as a stack trace would.
-func exitedAfterLoss(details []string) bool {
-	has := func(prefix string) bool {
-		return slices.ContainsFunc(details, func(line string) bool { return strings.HasPrefix(line, prefix) })
-	}
-	return has("disk    ") && !has(" ") && !has("\t")
 }
 
 // workloadCountsPattern matches the lines in which a workload counts its operations. A search

@@ -45,15 +45,15 @@ func TestBriefReasons(t *testing.T) {
 	}
 }
 
-func TestExitAfterPowerLossIsBriefUnlessItHasAStack(t *testing.T) {
+func TestOnlyAnExitAfterPowerLossIsBrief(t *testing.T) {
 	t.Parallel()
-	g := &explore.Group{}
+	g := &explore.Group{Sample: explore.Sample{ExitedAfterLoss: true}}
 	g.Details = []string{"disk    log", "1", "2", "3", "4", "5", "bad format"}
 	want := []string{"disk    log", "3", "4", "5", "bad format", "… and 2 more lines, which the run prints"}
 	if got := briefReasons(g); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	g.Details = append(g.Details, "\tmain.go:7")
+	g.ExitedAfterLoss = false
 	if got := briefReasons(g); !slices.Equal(got, g.Details) {
 		t.Errorf("got %q, want all lines", got)
 	}

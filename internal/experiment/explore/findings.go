@@ -151,6 +151,9 @@ type Sample struct {
 	// Why and Details explain its failure.
 	Why     string
 	Details []string
+	// ExitedAfterLoss is set if a program has exited without a stack trace, after it read a file that
+	// a power loss had changed.
+	ExitedAfterLoss bool
 	// Run has the numbers of the lines in the original suite. If the simulation aborted, the record
 	// has no end. After Merge, Run may be nil.
 	Run *record.Run
@@ -255,10 +258,16 @@ func withUnsupportedCalls(r *record.Run, details []string) []string {
 	return append([]string{"missing on simulated machines, the latest first: " + strings.Join(calls, "; ")}, details...)
 }
 
+func exitedAfterLoss(failure record.Step) bool {
+	// The details are the program's output, in which only the indentation marks a stack trace.
+	isIndented := func(line string) bool { return strings.HasPrefix(line, " ") || strings.HasPrefix(line, "\t") }
+	return failure.Line == 0 && len(failure.Disk) > 0 && !slices.ContainsFunc(failure.Details, isIndented)
+}
+
 func newGroup(r *record.Run, s record.Step, file string) *Group {
 	result := resultOf(s)
 	g := &Group{Text: s.Text, What: s.Text, Kind: s.FailureKind, Result: result, at: s.Start + s.Duration}
-	g.Sample = Sample{Details: withUnsupportedCalls(r, s.Explained()), Run: r}
+	g.Sample = Sample{Details: withUnsupportedCalls(r, s.Explained()), ExitedAfterLoss: exitedAfterLoss(s), Run: r}
 	if s.Err != s.Text { // problems have no further reason
 		g.Why = s.Err
 	}

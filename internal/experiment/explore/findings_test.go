@@ -142,3 +142,20 @@ func TestFaultCountComparesOnlyDifferentNumbers(t *testing.T) {
 		}
 	}
 }
+
+func TestExitedAfterLoss(t *testing.T) {
+	t.Parallel()
+	loss := record.Explanation{Disk: []string{"db: power loss took 3 bytes from log"}}
+	for name, tt := range map[string]struct {
+		crash record.Problem
+		want  bool
+	}{
+		"a reason":            {record.Problem{Explanation: loss, Details: []string{"bad format"}}, true},
+		"a stack trace":       {record.Problem{Explanation: loss, Details: []string{"panic", "\tmain.go:7"}}, false},
+		"output like a label": {record.Problem{Details: []string{"disk    full"}}, false},
+	} {
+		if got := newGroup(nil, tt.crash.Step(), "").ExitedAfterLoss; got != tt.want {
+			t.Errorf("%s: got %t, want %t", name, got, tt.want)
+		}
+	}
+}

@@ -88,12 +88,15 @@ type shardGroup struct {
 	Details []string           `json:"details"`
 	Seeds   []uint64           `json:"seeds"`
 	Runs    []failedRun        `json:"runs"` // the few with which shrinking may begin
+
+	ExitedAfterLoss bool `json:"exited_after_loss,omitempty"`
 }
 
 func (s *shardGroup) group() *Group {
 	return &Group{
-		Place: s.Place, Text: s.Text, What: s.What, Kind: s.Kind, Sample: Sample{Why: s.Why, Details: s.Details},
-		Seeds: slices.Sorted(slices.Values(s.Seeds)), Result: s.Result, key: s.Key, smallestSeed: slices.Min(s.Seeds),
+		Place: s.Place, Text: s.Text, What: s.What, Kind: s.Kind,
+		Sample: Sample{Why: s.Why, Details: s.Details, ExitedAfterLoss: s.ExitedAfterLoss},
+		Seeds:  slices.Sorted(slices.Values(s.Seeds)), Result: s.Result, key: s.Key, smallestSeed: slices.Min(s.Seeds),
 	}
 }
 
@@ -117,7 +120,9 @@ func (e *explorer) shard() *shardFile {
 		Totals: f.Totals, Injected: f.injected, Summaries: f.Summaries, RealFiles: e.realFiles,
 	}
 	for _, g := range slices.Concat(f.Groups, f.WithoutVerdict) {
-		s.Groups = append(s.Groups, shardGroup{g.Place, g.key, g.Text, g.What, g.Kind, g.Result, g.Why, g.Details, g.Seeds, g.runs})
+		s.Groups = append(s.Groups, shardGroup{
+			g.Place, g.key, g.Text, g.What, g.Kind, g.Result, g.Why, g.Details, g.Seeds, g.runs, g.ExitedAfterLoss,
+		})
 	}
 	return s
 }
