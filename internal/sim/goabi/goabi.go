@@ -23,7 +23,7 @@ import (
 )
 
 // Releases has the latest checked release of each supported version of Go, the oldest first.
-var Releases = []string{"go1.26.8", "go1.27.5"}
+var Releases = []string{"go1.26.8", "go1.27.3"}
 
 // Newest returns the release that builds simulations if the user's Go is not supported.
 func Newest() string { return Releases[len(Releases)-1] }

@@ -20,7 +20,7 @@ import (
 const fakeGo = `#!/bin/sh
 case $GOTOOLCHAIN in go1.*)
 	[ "$GOPROXY" = off ] && echo "toolchain not available" >&2 && exit 1
-	INSTALLED=$GOTOOLCHAIN
+	INSTALLED=${GOTOOLCHAIN%+auto}
 esac
 printf '{"GOVERSION": "%s", "GOROOT": "%s", "GOTOOLCHAIN": "%s", "GOWORK": "%s"}' \
 	"$INSTALLED" "${GOROOT:-/$INSTALLED}" "$GOTOOLCHAIN" "$PWD/go.work"
@@ -42,6 +42,8 @@ func TestChooseGo(t *testing.T) {
 		{name: "go line", mod: "go 1.99rc1", wantErr: "go.mod requires go 1.99rc1; lower"},
 		{name: "workspace", work: "go 1.99", wantErr: "go.work requires go 1.99; lower"},
 		{name: "local", env: "GOTOOLCHAIN=local", wantErr: "set GOTOOLCHAIN=auto"},
+		{name: "pinned", env: "GOTOOLCHAIN=go1.99.0", wantErr: "GOTOOLCHAIN=go1.99.0 forbids a switch"},
+		{name: "preferred", env: "GOTOOLCHAIN=go1.99.0+auto", want: newest},
 		{name: "no downloads", env: "GOTOOLCHAIN=path", wantErr: "set GOTOOLCHAIN=auto"},
 		{name: "offline", env: "GOPROXY=off", wantErr: "put it first in PATH"},
 	} {

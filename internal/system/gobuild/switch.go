@@ -49,7 +49,8 @@ func (g *Go) maySwitchTo(release string) bool {
 		_, err := exec.LookPath(release)
 		return err == nil
 	}
-	return g.goToolchain != "local" && g.goToolchain != "" // the go command treats both alike
+	// Without "+auto", a name such as "local" or "go1.26.8" pins that toolchain.
+	return strings.HasSuffix(g.goToolchain, "auto") || g.goToolchain == release
 }
 
 // checkGoLines returns an error if the module or its workspace requires a newer Go than release.
