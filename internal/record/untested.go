@@ -25,6 +25,20 @@ func (r *Run) InjectedFaults() Faults {
 type RequestCounts struct {
 	Requests int `json:"requests"`
 	OK       int `json:"ok"`
+	// Unservable counts those that failed while the only peer of the run was down.
+	Unservable int `json:"unservable,omitempty"`
+}
+
+// RequestsDuringFaults counts the requests of workloads that overlapped an injected fault.
+func (r *Run) RequestsDuringFaults() RequestCounts {
+	faults := r.InjectedFaults()
+	n := RequestsDuring(faults, r.Operations)
+	if len(r.Peers) == 1 {
+		outages := slices.DeleteFunc(faults, func(e Episode) bool { return e.Down == "" })
+		whileDown := RequestsDuring(outages, r.Operations)
+		n.Unservable = whileDown.Requests - whileDown.OK
+	}
+	return n
 }
 
 // RequestsDuring counts the requests of workloads that overlapped a fault. A request without an end
@@ -77,7 +91,8 @@ func (r *Run) FaultsWithoutLoad() (text string) {
 // one of three peers stays above that. Fewer than 20 requests are too few to tell.
 func (n RequestCounts) fewSucceeded() bool {
 	const enough, percent = 20, 30
-	return n.Requests >= enough && 100*n.OK < percent*n.Requests
+	servable := n.Requests - n.Unservable
+	return servable >= enough && 100*n.OK < percent*servable
 }
 
 // Untested returns the line that says what a passed run has not tested, or "". keptUnsynced is set
@@ -112,7 +127,7 @@ func Untested(keptUnsynced bool, withoutLoad string, kills KillsMet, duringFault
 func (r *Run) Untested() string {
 	var duringFaults RequestCounts
 	if slices.ContainsFunc(r.Operations, func(o Operation) bool { return o.Workload != 0 }) { // saves time in large labs
-		duringFaults = RequestsDuring(r.InjectedFaults(), r.Operations)
+		duringFaults = r.RequestsDuringFaults()
 	}
 	return Untested(r.KeptUnsynced, r.FaultsWithoutLoad(), r.KillsMet(), duringFaults, r.Transactions())
 }

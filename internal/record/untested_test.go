@@ -21,7 +21,7 @@ func TestUntested(t *testing.T) {
 		{true, 20, 0, "), progress during faults (0 of 20"},
 	} {
 		r := &Run{
-			KeptUnsynced: tt.keptUnsynced, Peers: []string{"alice"}, Duration: time.Minute,
+			KeptUnsynced: tt.keptUnsynced, Peers: []string{"alice", "bob"}, Duration: time.Minute,
 			Lives: []Life{{Peer: "alice", To: time.Second, End: "kill"}},
 		}
 		for i := range tt.requests {
@@ -33,6 +33,10 @@ func TestUntested(t *testing.T) {
 		}
 		if got := r.Untested(); !strings.Contains(got, tt.want) || tt.want == "" && got != "" {
 			t.Errorf("%+v: got %q", tt, got)
+		}
+		r.Peers = r.Peers[:1]
+		if got := r.Untested(); strings.Contains(got, "progress") {
+			t.Errorf("%+v: got %q, although the only peer was down", tt, got)
 		}
 	}
 }

@@ -89,7 +89,7 @@ func warningTitle(g explore.WarningSum) string {
 // totalsLine returns, for example, "total: no faults, 12 operations (10 ok, 2 unknown)".
 func totalsLine(t explore.Totals) string {
 	line := fmt.Sprintf("total: %s, %s", breakdown(t.Faults, "fault"), breakdown(t.Operations, "operation"))
-	if n := t.DuringFaults; n.Requests > 0 {
+	if n := t.DuringFaults; n.Requests > n.Unservable {
 		percent := 100 * float64(n.OK) / float64(n.Requests)
 		line += fmt.Sprintf("; during faults, %d of %s succeeded (%.1f%%)", n.OK, phrase.Counted(n.Requests, "request"), percent)
 	}

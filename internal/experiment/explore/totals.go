@@ -72,7 +72,7 @@ func totalsOf(r *record.Run, seed uint64, file string) Totals {
 	for _, e := range injected {
 		t.Faults[e.Kind]++
 	}
-	t.DuringFaults, t.KeptUnsynced = record.RequestsDuring(injected, r.Operations), r.KeptUnsynced
+	t.DuringFaults, t.KeptUnsynced = r.RequestsDuringFaults(), r.KeptUnsynced
 	t.FaultsWithoutLoad = r.FaultsWithoutLoad()
 	for _, o := range r.Operations {
 		t.Operations[o.Decided().Outcome]++
@@ -118,6 +118,7 @@ func (t *Totals) add(other Totals) {
 	}
 	t.DuringFaults.Requests += other.DuringFaults.Requests
 	t.DuringFaults.OK += other.DuringFaults.OK
+	t.DuringFaults.Unservable += other.DuringFaults.Unservable
 	t.KeptUnsynced = t.KeptUnsynced || other.KeptUnsynced
 	t.FaultsWithoutLoad = max(t.FaultsWithoutLoad, other.FaultsWithoutLoad)
 	t.Transactions.Add(other.Transactions)
