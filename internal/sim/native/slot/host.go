@@ -34,9 +34,6 @@ func canSetFS() bool {
 // so must be saved or cleared. mincore would miss the swapped ones.
 var pageMapFile *os.File
 
-// hasMincore is whether the system call mincore works, which a sandbox may forbid. openPageMap sets it.
-var hasMincore bool
-
 // openPageMap opens pageMapFile, and reports whether it works. A sandbox may only imitate the file.
 func openPageMap() bool {
 	var err error
@@ -47,8 +44,7 @@ func openPageMap() bool {
 	at := uint64(uintptr(unsafe.Pointer(&pageMapFile))) &^ (pageSize - 1)
 	found := false
 	written := addrRanges{{at: at, end: at + pageSize}}
-	_ = eachResidentPage(written, func(uint64) { hasMincore = true })
-	err = new(slot).eachPageInMap(written, func(uint64) { found = true })
+	err = new(slot).eachPage(written, func(uint64) { found = true })
 	return err == nil && found
 }
 

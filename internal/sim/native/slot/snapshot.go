@@ -4,7 +4,6 @@ package slot
 
 import (
 	"slices"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
 
@@ -27,36 +26,6 @@ type snapshot struct {
 
 // eachPage calls f for each page in the ranges that is in memory or in swap. All others are zero.
 func (s *slot) eachPage(all addrRanges, f func(at uint64)) error {
-	var system unix.Sysinfo_t
-	if hasMincore && unix.Sysinfo(&system) == nil && system.Totalswap == 0 {
-		return eachResidentPage(all, f)
-	}
-	return s.eachPageInMap(all, f)
-}
-
-// eachResidentPage is faster than eachPageInMap, but misses the pages in swap.
-func eachResidentPage(all addrRanges, f func(at uint64)) error {
-	var states [4096]byte
-	for _, r := range all {
-		for at := r.at; at < r.end; {
-			size := min(uint64(len(states))*pageSize, r.end-at)
-			_, _, errno := unix.RawSyscall(unix.SYS_MINCORE, uintptr(at), uintptr(size), uintptr(unsafe.Pointer(&states)))
-			if errno != 0 {
-				return errno
-			}
-			for _, state := range states[:size/pageSize] {
-				if state&1 != 0 {
-					f(at)
-				}
-				at += pageSize
-			}
-		}
-	}
-	return nil
-}
-
-// eachPageInMap implements eachPage with pageMapFile.
-func (s *slot) eachPageInMap(all addrRanges, f func(at uint64)) error {
 	const entrySize, presentOrSwapped = 8, 3 << 62 // see proc_pid_pagemap(5)
 	const batch = 8192
 	s.pageMap = slices.Grow(s.pageMap[:0], batch)
