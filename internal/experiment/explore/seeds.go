@@ -8,9 +8,9 @@ import (
 // nextSeed returns the next seed for a job, whose previous seed is 0 at first. ok is false after
 // the last seed, or when the time is over.
 //
-// Seeds with the same start are cheapest in one job. So other jobs skip and reserve them, and take
-// them only when nothing else is left. Reserved seeds run even if the time is over, because the
-// findings claim a range of seeds without gaps.
+// Seeds with the same start are cheapest in one job: with two jobs, that saves a quarter for PySyncObj.
+// So other jobs skip and reserve them, and take them only when nothing else is left. Reserved seeds
+// run even if the time is over, because the findings claim a range of seeds without gaps.
 func (e *explorer) nextSeed(previous uint64) (seed uint64, ok bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
