@@ -81,16 +81,16 @@ func TestFindingInGraphileWorker(t *testing.T) {
 	if out, err := install.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	exits(t, peerlab, dir, "run --fast --seed 1 --until-failure --repeat 5 start.lab", 1, `seen +db +got ""`)
+	exits(t, peerlab, dir, "run --fast --seed 1 --until-failure --repeat 20 start.lab", 1, `seen +db +got ""`)
 	exits(t, peerlab, dir, "run --fast --seed 1 --set pause=5s start.lab", 0, `(?m)^PASS`)
 }
 
 func TestFindingsInCelery(t *testing.T) {
 	need.Programs(t, "celery", "redis-server")
 	peerlab, dir := program.Peerlab(t, program.Simulates), "../../findings/new/celery"
-	exits(t, peerlab, dir, "run --fast --seed 1 --until-failure --repeat 5 hangup.lab", 1, `values were lost`)
+	exits(t, peerlab, dir, "run --fast --seed 1 --until-failure --repeat 20 hangup.lab", 1, `values were lost`)
 	exits(t, peerlab, dir, "run --fast --seed 1 --set victim=sender hangup.lab", 0, `(?m)^PASS`)
-	exits(t, peerlab, dir, "run --fast --seed 1 --until-failure --repeat 5 stop.lab", 1, `values were lost`)
+	exits(t, peerlab, dir, "run --fast --seed 1 --until-failure --repeat 20 stop.lab", 1, `values were lost`)
 	exits(t, peerlab, dir, "run --fast --seed 1 --set pause=6s stop.lab", 0, `(?m)^PASS`)
 }
 
