@@ -70,6 +70,9 @@ func (s *Sockets) Call(request string) (err error) {
 
 // listen answers pings, and echoes connections.
 func (s *Sockets) listen() error {
+	if s.packets != nil { // an earlier trial of the suite has asked for it
+		return nil
+	}
 	l, err := net.Listen("tcp4", port)
 	if err == nil {
 		s.packets, err = net.ListenPacket("udp4", port)
