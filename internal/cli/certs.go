@@ -20,7 +20,7 @@ func newCerts(std cmdline.Stdio) *cobra.Command {
 		Use:   "certs NAME…",
 		Short: "create TLS certificates",
 		Long: "Makes a certificate and a key for each name, NAME.crt and NAME.key, and a CA that signs them if the\n" +
-			"directory has none. Certificates work for servers and clients, on loopback and for each --host.\n" +
+			"directory has none. Certificates work for both ends of TLS, on loopback and for each --host.\n" +
 			"Keep ca.key secret: it can sign more certificates, and no peer or service needs it.",
 		Example: "  peerlab certs bootstrap alice bob\n" +
 			"  peerlab certs --dir /etc/peerlab --host bootstrap.example,192.0.2.7 bootstrap",

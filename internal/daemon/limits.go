@@ -28,7 +28,7 @@ const (
 type Limits struct {
 	// MaxRequestBytes is the size of the largest request.
 	MaxRequestBytes int
-	// MaxRate is the number of calls per second from one client address, and also how many of them
+	// MaxRate is the number of calls per second from one address, and also how many of them
 	// may come at once. All IPv6 addresses of a /64 network count as one client.
 	MaxRate int
 	// MaxTotalRate is the same for all clients together.

@@ -133,7 +133,7 @@ func (p Probe) failure(lastErr error) error {
 	// Trusting the certificate is often not enough, because a run has its own addresses and date.
 	if errors.As(lastErr, new(*tls.CertificateVerificationError)) && p.Line.IsRequest() {
 		curl := Line{"curl", "--fail", "--insecure", p.Line[1]}
-		summary += "; to accept any certificate, use a client, as in: ready " + curl.String()
+		summary += "; to accept any certificate, write: ready " + curl.String()
 	}
 	return &record.Verdict{Summary: summary}
 }
