@@ -58,6 +58,10 @@ func unsupportedFault(t *testing.T, dir string, run func(...string) *exec.Cmd) {
 	if !errors.As(err, &exited) || exited.ExitCode() != 2 {
 		t.Errorf("got error %v, want exit code 2:\n%s", err, out)
 	}
+	advice, out, _ := bytes.Cut(out, []byte("\n"))
+	if !bytes.Contains(advice, []byte("use --fast")) {
+		t.Errorf("got the first line %q, want the advice to use --fast", advice)
+	}
 	if !bytes.HasPrefix(out, []byte(suite+":4:")) || !bytes.Contains(out, []byte("sch_netem")) || bytes.Contains(out, []byte("init")) {
 		t.Errorf("want an error about line 4, and no steps; got:\n%s", out)
 	}
