@@ -34,7 +34,7 @@ func secretMask(spec *sim.Spec) func(string) string {
 		}
 	}
 	var pairs []string
-	// Longer values come first, or the rest of one that begins with another would show.
+	// Replace longer values first, because a shorter secret may be a prefix of a longer one.
 	for _, value := range slices.SortedFunc(maps.Keys(nameOf), func(a, b string) int { return len(b) - len(a) }) {
 		if len(value) >= minSecretLength && !bytes.Contains(suiteText, []byte(value)) {
 			pairs = append(pairs, value, "$"+nameOf[value])

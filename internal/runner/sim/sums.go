@@ -18,8 +18,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// Sums has the checksums in a printed command. That of the run decides whether a replay is the same
-// run. If it is not, the others tell what has changed.
+// Sums has the checksums in a printed command. The run's checksum decides whether a replay is the
+// same run. If it is not, the others tell what has changed.
 type Sums struct {
 	// programs covers peerlab and the suite's programs, and text the suite and the files that it
 	// references. images has the start of each digest, in the order of the images' names.
@@ -65,7 +65,7 @@ func (s *Simulator) Sums(of *suite.Suite, run *record.Run) (*Sums, error) {
 	if err != nil || run == nil {
 		return sums, err
 	}
-	// Secrets are masked in the record of a run, but not in that of its replay.
+	// A replay's record has unmasked secrets, so mask them as in the original run.
 	sums.run = run.Checksum(secretMask(&sim.Spec{Program: of.Program, Sources: of.Sources}))
 	if len(run.RealFiles) > 0 {
 		system, project := splitRealFiles(run)
@@ -131,7 +131,7 @@ func addProgram(sum hash.Hash, path string) error {
 var ErrOtherRun = errors.New("this run differs from the original, although its programs and files are the same; " +
 	`the processor or the environment may differ, or a program is not deterministic, which "run --verify" checks`)
 
-// CheckSums returns nil if run is the one that want describes, whatever its inputs are. Otherwise,
+// CheckSums returns nil if the run's checksum matches want, even if inputs have changed. Otherwise,
 // its error names the inputs that have changed, or is ErrOtherRun. If run is nil, or want has no
 // checksum of a run, it compares only the inputs.
 func (s *Simulator) CheckSums(want *Sums, of *suite.Suite, run *record.Run) error {
