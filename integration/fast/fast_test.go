@@ -35,6 +35,7 @@ func TestScripts(t *testing.T) {
 	dlv := run(t, "../..", "go", "tool", "-modfile=tools/dlv/go.mod", "-n", "dlv")
 	vars := []string{
 		"SOURCE=" + source, "PROBE=" + filepath.Join(source, "probe"), "XDG_CACHE_HOME=" + cache,
+		"PEERLAB_CACHE_GB=" + os.Getenv("PEERLAB_CACHE_GB"),
 		"PATH=" + filepath.Dir(dlv) + string(os.PathListSeparator) + os.Getenv("PATH"),
 	}
 	for _, name := range []string{"GOCACHE", "GOMODCACHE", "GOFLAGS", "CGO_ENABLED"} {

@@ -68,7 +68,7 @@ func (s *searcher) shell(t *testing.T, line string) *coordinator {
 		t.Fatal(errRepo, errCache)
 	}
 	cmd := s.cluster.Command(t.Context(), "sh", "-c", `cd "$0" && exec `+line, repo)
-	cmd.Env = append(cmd.Env, "XDG_CACHE_HOME="+cache)
+	cmd.Env = append(cmd.Env, "XDG_CACHE_HOME="+cache, "PEERLAB_CACHE_GB="+os.Getenv("PEERLAB_CACHE_GB"))
 	return start(t, cmd)
 }
 

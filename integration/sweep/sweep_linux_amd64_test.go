@@ -33,7 +33,7 @@ func TestSweep(t *testing.T) {
 		t.Fatalf("no cell matches %q", selected)
 	}
 	t.Logf("%d cells", len(cells))
-	const batchSize = 30 // starting peerlab costs as much as ten cells
+	const batchSize = 100 // starting peerlab costs as much as ten cells
 	for batch := range slices.Chunk(cells, batchSize) {
 		t.Run("batch", func(t *testing.T) {
 			t.Parallel()
