@@ -74,7 +74,7 @@ func (s *shared) answer(node string, request object) object {
 	case "commit_offsets":
 		maps.Copy(s.marks, request["offsets"].(object))
 	case "list_committed_offsets":
-		out["offsets"] = s.marks
+		out["offsets"] = maps.Clone(s.marks) // the caller encodes it without the lock
 	}
 	if s.spoil != nil {
 		s.spoil(s, node, request, out)
