@@ -95,12 +95,15 @@ const realNodesHint = "hint: to search with real nodes, add --print-suite > node
 
 // reproduceCommand returns the command "maelstrom test" that repeats the run of a seed.
 func (*exploreCommand) reproduceCommand(cmd *cobra.Command, args []string, seed uint64) string {
-	words := []string{"maelstrom", "test", "--runner", sim.RunnerName, "--seed", strconv.FormatUint(seed, 10)}
+	runner := []string{"--runner", sim.RunnerName}
+	// Where native machines cannot run, --fast has fallen back to WebAssembly.
+	if fast, _ := cmd.Flags().GetBool("fast"); fast && native.Check() == nil {
+		runner = []string{"--fast"}
+	}
+	words := slices.Concat([]string{"maelstrom", "test"}, runner, []string{"--seed", strconv.FormatUint(seed, 10)})
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		// Copy the flags that affect a single run. Of the search flags, only --fast does, unless
-		// it has fallen back to WebAssembly.
-		choseNative := f.Name == "fast" && native.Check() == nil
-		if choseNative || !slices.Contains(searchFlags, f.Name) && f.Name != "test-count" {
+		// Copy the flags that affect a single run.
+		if !slices.Contains(searchFlags, f.Name) && f.Name != "test-count" {
 			words = append(words, "--"+f.Name+"="+strings.Trim(f.Value.String(), "[]"))
 		}
 	})
