@@ -107,12 +107,12 @@ func TestFlags(t *testing.T) {
 		want string
 	}{
 		"-w ecko":                    {254, `unknown workload "ecko"; use one of broadcast, echo`},
-		"-w lin-kv":                  {254, "lin-kv needs two clients for each node, or a multiple: set concurrency to 2n, not 1n"},
+		"-w lin-kv":                  {254, "lin-kv needs two concurrent requests for each node, or a multiple: set concurrency to 2n, not 1n"},
 		"-w echo --nemesis ill":      {254, `--nemesis "ill": use kill, partition, pause`},
 		"-w echo --nemesis-interval": {254, "the value of --nemesis-interval is missing"},
 		"-w echo --nemesis kill --nemesis-interval 0.0001": {254, "must be between 0.012 and 1000000 seconds"},
 		"-w echo --nemesis kill --nemesis-interval inf":    {254, "must be between 0.012 and 1000000 seconds"},
-		"-w echo --concurrency 1000000n":                   {254, "means 5000000 clients; the maximum is 10000"},
+		"-w echo --concurrency 1000000n":                   {254, "means 5000000 concurrent requests; the maximum is 10000"},
 		"-w echo --latency inf":                            {254, "is not a duration"},
 		"-w echo --availability nan":                       {254, "a number from 0 to 1"},
 		"-w echo --print-suite --nemesis-interval 1":       {0, "--nemesis-interval has no effect without --nemesis"},

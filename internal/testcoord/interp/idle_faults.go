@@ -14,7 +14,7 @@ import (
 // idleWarnings says, for each kind of fault that is watched, why it may have hit nothing.
 var idleWarnings = map[network.FaultKind]string{
 	network.Hangup: "no reply was lost; the fault needs requests between peers while it lasts, " +
-		"and its arrow points from the server to the client",
+		"and its arrow points from the server to its caller",
 	network.DNS: "no look-up was hit; the peer before the arrow must look up another peer's name while the fault lasts, " +
 		"and programs may cache addresses",
 	network.Fragment: "no data was split; the fault needs TCP traffic between peers while it lasts",
