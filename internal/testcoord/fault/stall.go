@@ -45,7 +45,7 @@ func (t *Table) stall(f chaos.Fault, paused func(peer, site string)) (end func()
 	err = each(f.Peers, func(name string) error {
 		key := fnv.New64a()
 		_, _ = fmt.Fprintln(key, name, f.At, f.Rule.ID)
-		s := crew.Stall{Key: key.Sum64(), Length: f.For, Sending: f.Sending}
+		s := crew.Stall{Key: key.Sum64(), Length: f.For, Sending: f.Sending || t.config.Sending}
 		stop, err := t.crew.Stall(name, s, func(site string) { paused(name, site) })
 		if err == nil {
 			ends = append(ends, stop)

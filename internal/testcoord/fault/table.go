@@ -68,6 +68,8 @@ type Config struct {
 	Routed []string
 	// Bootstrap stops or starts the bootstrap service.
 	Bootstrap func(ctx context.Context, stop bool) error
+	// Sending sets chaos.Fault.Sending for all stalls.
+	Sending bool
 }
 
 // Table has the active faults of a run. It is safe for concurrent use.

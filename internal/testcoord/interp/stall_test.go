@@ -6,12 +6,13 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
-// Stall pauses a goroutine at once, unless the peer is named idle.
-func (l *fakeLife) Stall(_ crew.Stall, paused func(site string)) (end func()) {
+// Stall pauses a goroutine at once, unless the peer is named idle. The peer sender pauses only before a
+// send.
+func (l *fakeLife) Stall(s crew.Stall, paused func(site string)) (end func()) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		if l.name != "idle" {
+		if l.name != "idle" && (l.name != "sender" || s.Sending) {
 			paused("store/db.go:7")
 		}
 	}()
@@ -40,5 +41,17 @@ func TestStall(t *testing.T) {
 		opt := testOptions{RunOptions: RunOptions{Seed: 1, RunnerName: "sim"}, CheckedFor: "sim"}
 		l, _, _ := runSuite(t, "peers alice bob idle\n"+lines, opt, nil)
 		wantOutput(t, l, want)
+	}
+}
+
+// Chaos and "faults" blocks must agree, or a shrunk suite would not reproduce its run.
+func TestEditionImpliesSending(t *testing.T) {
+	t.Parallel()
+	for _, lines := range []string{"lab chaos stall for 5s", "faults for 5s\nlab stall sender at 1s for 1s\nend"} {
+		for header, want := range map[string]string{"": "no fault was injected", "edition 2\n": "PASS"} {
+			opt := testOptions{RunOptions: RunOptions{Seed: 1, RunnerName: "sim"}, CheckedFor: "sim"}
+			l, _, _ := runSuite(t, header+"peers sender\n"+lines, opt, nil)
+			wantOutput(t, l, want)
+		}
 	}
 }

@@ -1,10 +1,15 @@
 package suite
 
-import "peerlab.example/peerlab/internal/testcoord/words"
+import (
+	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/words"
+)
 
 // Edition is the header line that turns on all better defaults. Released suites keep their meaning,
 // so a new default needs such a line.
-const Edition = "edition 2"
+const Edition = "edition " + editionNumber
+
+const editionNumber = "2"
 
 // Demands are what a suite requires of its programs without a line that says so.
 type Demands struct {
@@ -21,13 +26,38 @@ type Demands struct {
 func init() {
 	kinds["edition"] = &lineKind{
 		header: true, args: 1, example: Edition, parse: (*parser).edition, table: "header",
-		rows: []docRow{{Edition, "turns on the current defaults; also counts in an included file"}},
+		rows: []docRow{{Edition, "turns on [the current defaults](#editions); also counts in an included file"}},
 	}
 }
 
 // edition turns the edition into settings. No other code knows its number.
 func (p *parser) edition(l words.Line) (any, error) {
-	p.suite.Strict = true
-	p.suite.Demands = Demands{SteadyService: true, MonotonicReads: true, Responses: true, NoHandlerPanics: true}
+	if number := l.Words[1].Text; number != editionNumber {
+		const text = "unknown edition %q; update peerlab, or write %q"
+		p.report(l, words.ErrorAt(l.Col(1), "", text, number, Edition))
+		p.unknownEdition, p.stopped = p.errs[len(p.errs)-1], true
+		return nil, nil
+	}
+	s := p.suite
+	s.Strict, s.Sending, s.Fast, p.impliesNeedsImages = true, true, true, true
+	s.Demands = Demands{SteadyService: true, MonotonicReads: true, Responses: true, NoHandlerPanics: true}
 	return nil, l.MustEndAt(2)
+}
+
+// needsImages reports whether the lines so far forbid replacing an image by local programs or files.
+func (p *parser) needsImages() bool { return p.suite.Program.NeedsImages || p.impliesNeedsImages }
+
+// implyNeedsImages adds the edition's "needs images" to a suite with an image. All lines must have
+// been read.
+func (p *parser) implyNeedsImages() {
+	if s := p.suite.Program; p.impliesNeedsImages && s.Any((*program.Spec).HasImage) {
+		s.NeedsImages = true
+	}
+}
+
+// DefaultsToFast returns [Suite.Fast] even for a suite with mistakes. Parse needs to know the runner,
+// so a command asks this first. It ignores opt.Runner.
+func DefaultsToFast(file string, src []byte, opt Options) bool {
+	opt.Runner, opt.Lacks, opt.SkipProject = "", nil, true
+	return readSuite(file, src, opt).suite.Fast
 }

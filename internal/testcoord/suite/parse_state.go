@@ -64,6 +64,9 @@ type parsedSoFar struct {
 	hasBackground   bool                    // whether a step runs in the background
 	queriesPeers    bool                    // whether a step needs an answer or an event of a peer
 	namesPeers      bool                    // whether a step names peers
+
+	impliesNeedsImages bool   // whether the edition implies "needs images"
+	unknownEdition     *Error // the error for an edition that this release lacks, or nil
 }
 
 // deferredChecks is the work that must wait until all lines have been read.
