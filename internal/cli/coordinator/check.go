@@ -36,7 +36,7 @@ func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check SUITE|DIR…",
 		Short: "check suites without running them",
-		Long: "Reads suites and the files they include, and reports all errors with their positions.\n\n" +
+		Long: "Reads suites and the files they include, and reports all errors with their positions.\n" + fastByDefault + "\n\n" +
 			"Exit codes: 0 no errors, 2 a suite has errors.",
 		Example: "  peerlab check --fast examples\n" +
 			"  peerlab check --runner netns --set n=50 my.lab",
@@ -57,10 +57,12 @@ func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			r := runners[slices.Index(runnerNames(), opt.Runner)]
-			suites, err := parseSuites(std, apps, r, files, &opt)
+			choice := runnerChoice{runner: runners[slices.Index(runnerNames(), opt.Runner)]}
+			choice.letSuitesChoose(cmd.Flags(), runners)
+			suites, err := parseSuites(std, apps, choice.runner, choice.fast, files, &opt)
 			for _, s := range suites {
-				if missing := findPrograms(std, r, []*suite.Suite{s}); missing != nil {
+				r := choice.runnerOf(s)
+				if missing := findPrograms(std, r, s).orNil(); missing != nil {
 					err = missing
 					continue
 				}
@@ -158,41 +160,40 @@ type suiteParser interface {
 	Parse(file string, src []byte, opt suite.Options) (*suite.Suite, error)
 }
 
-// findPrograms checks that a runner can find the programs of the suites. It prints the missing
-// programs, and the notes of the suites.
-func findPrograms(std cmdline.Stdio, r runnerAbilities, suites []*suite.Suite) error {
-	var invalid invalidSuitesError
-	for _, s := range suites {
-		for _, note := range s.Notes {
-			_, _ = fmt.Fprintln(std.Err, "note", phrase.Clean(note))
-		}
-		find := func(path string) error { return r.Find(s, path) }
-		if missing := s.FindPrograms(find); missing != nil {
-			_, _ = fmt.Fprintln(std.Err, missing)
-			invalid = append(invalid, invalidSuite{s.File, missing})
-		}
+// findPrograms checks that a runner can find the programs of a suite. It prints the missing
+// programs, and the notes of the suite.
+func findPrograms(std cmdline.Stdio, r runnerAbilities, s *suite.Suite) invalidSuitesError {
+	for _, note := range s.Notes {
+		_, _ = fmt.Fprintln(std.Err, "note", phrase.Clean(note))
 	}
-	return invalid.orNil()
+	missing := s.FindPrograms(func(path string) error { return r.Find(s, path) })
+	if missing == nil {
+		return nil
+	}
+	_, _ = fmt.Fprintln(std.Err, missing)
+	return invalidSuitesError{{s.File, missing}}
 }
 
-// parseSuites parses all files for a runner, and prints their errors.
+// setRunner makes opt parse suites for a runner.
+func setRunner(opt *suite.Options, r runnerAbilities) {
+	about := r.About()
+	opt.Runners, opt.Runner, opt.Lacks, opt.Facts = Runners(), about.Name, r.Lacks, machineFacts(about)
+	opt.Runners[slices.Index(runnerNames(), about.Name)] = about // the chosen runner's abilities depend on its flags
+}
+
+// parseSuites parses all files for the runner r, and prints their errors. Unless fast is nil, it
+// replaces r for suites that default to --fast.
 func parseSuites(
-	std cmdline.Stdio, apps []func() app.App, r runnerAbilities, files []string, opt *suite.Options,
+	std cmdline.Stdio, apps []func() app.App, r, fast runnerAbilities, files []string, opt *suite.Options,
 ) ([]*suite.Suite, error) {
 	table, err := workbench.Table(apps)
 	if err != nil {
 		return nil, err
 	}
-	about := r.About()
-	opt.Table, opt.Runners, opt.Runner, opt.Lacks, opt.Facts = table, Runners(), about.Name, r.Lacks, machineFacts(about)
-	opt.Runners[slices.Index(runnerNames(), about.Name)] = about // the chosen runner's abilities depend on its flags
-	opt.IsOwnFile = report.IsOwnFile
+	opt.Table, opt.IsOwnFile = table, report.IsOwnFile
+	setRunner(opt, r)
 	if opt.Read == nil {
 		opt.Read = readOnce()
-	}
-	parse := suite.Parse
-	if parser, ok := r.(suiteParser); ok {
-		parse = parser.Parse
 	}
 	var suites []*suite.Suite
 	var invalid invalidSuitesError
@@ -203,16 +204,33 @@ func parseSuites(
 			invalid = append(invalid, invalidSuite{file, err})
 			continue
 		}
-		parsed, err := parse(file, src, *opt)
+		chosen := r
+		if fast != nil && suite.DefaultsToFast(file, src, *opt) {
+			chosen = fast
+		}
+		parsed, err := parseFor(std, chosen, file, src, *opt)
 		if err != nil {
-			suggestFast(std, r, file, src, *opt)
-			_, _ = fmt.Fprintln(std.Err, err)
 			invalid = append(invalid, invalidSuite{file, err})
 			continue
 		}
 		suites = append(suites, parsed)
 	}
 	return suites, invalid.orNil()
+}
+
+// parseFor parses a suite for a runner, and prints its errors.
+func parseFor(std cmdline.Stdio, r runnerAbilities, file string, src []byte, opt suite.Options) (*suite.Suite, error) {
+	setRunner(&opt, r)
+	parse := suite.Parse
+	if parser, ok := r.(suiteParser); ok {
+		parse = parser.Parse
+	}
+	parsed, err := parse(file, src, opt)
+	if err != nil {
+		suggestFast(std, r, file, src, opt)
+		_, _ = fmt.Fprintln(std.Err, err)
+	}
+	return parsed, err
 }
 
 // suggestFast prints a line if --fast accepts a suite that r has rejected. That is the easiest way

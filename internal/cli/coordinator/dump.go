@@ -34,7 +34,7 @@ func (f *runFlags) checkDump(suites []*suite.Suite) error {
 		return errors.New("--dump must be outside the directory of --report, because a dump can hold secrets")
 	}
 	for _, testSuite := range suites {
-		if engine, _ := fastEngine(f.runner, testSuite); engine != sim.NativeMachines {
+		if engine, _ := fastEngine(f.runnerOf(testSuite), testSuite); engine != sim.NativeMachines {
 			return fmt.Errorf("--dump: %s: %w", testSuite.File, sim.ErrCannotDump)
 		}
 		if err := cmp.Or(dump.Check(f.dump, testSuite.Peers), os.MkdirAll(f.dump, 0o700)); err != nil {
@@ -56,7 +56,7 @@ func isWithin(path, dir string) bool {
 // dump, so no report has it.
 func (r *runBatch) writeDump(ctx context.Context, job *lab.Job, run *record.Run, round int) error {
 	f := r.flags
-	simulated, ok := f.runner.(*runnersim.Runner)
+	simulated, ok := f.runnerOf(job.Suite).(*runnersim.Runner)
 	if !ok || f.dump == "" || run == nil || ctx.Err() != nil || f.untilFailure && run.OK() {
 		return nil
 	}

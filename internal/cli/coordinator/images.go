@@ -14,7 +14,6 @@ import (
 // imageLoader is a runner that needs the container images of a suite before it can describe a run.
 type imageLoader interface {
 	LoadImages(ctx context.Context, of *suite.Suite, say func(string, ...any)) error
-	ReleaseImages()
 }
 
 // loadImages lets a runner pull and unpack the images of suites, until a signal arrives. It prints
@@ -51,13 +50,14 @@ func reportInvalid(std cmdline.Stdio, s *suite.Suite, err error) invalidSuite {
 // reloadImages is loadImages for one round of runs. With --watch, images may have changed since
 // the last round, and a change of their files starts the next.
 func (s *session) reloadImages(ctx context.Context, suites []*suite.Suite) error {
-	if loader, ok := s.flags.runner.(imageLoader); ok {
-		loader.ReleaseImages()
+	simulator, simulated := s.flags.simulation(suites)
+	if simulator != nil {
+		simulator.ReleaseImages()
 	}
 	for _, testSuite := range suites {
 		for _, file := range slices.Concat(testSuite.ImageFiles(), testSuite.MountedFiles()) {
 			s.fileStamps[file] = fileStamp(file)
 		}
 	}
-	return loadImages(ctx, s.std, s.flags.runner, suites...)
+	return loadImages(ctx, s.std, simulator, simulated...)
 }

@@ -56,7 +56,13 @@ func (s *session) runnableSuites(ctx context.Context, paths []string) ([]*suite.
 	if suites, err = s.flags.selectSuites(suites); err != nil && len(invalid) == 0 {
 		return nil, nil, err
 	}
-	missing, _ := errors.AsType[invalidSuitesError](findPrograms(s.std, s.flags.runner, suites))
+	if err := s.flags.checkDefaultRunners(suites); err != nil {
+		return nil, nil, err
+	}
+	var missing invalidSuitesError
+	for _, one := range suites {
+		missing = append(missing, findPrograms(s.std, s.flags.runnerOf(one), one)...)
+	}
 	invalid = append(invalid, missing...)
 	if len(invalid) > 0 && !s.flags.KeepGoing {
 		return nil, invalid, nil

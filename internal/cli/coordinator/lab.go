@@ -56,6 +56,7 @@ func NewLab(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 					return cmdline.UsageError(errors.New("--at needs the suite of a simulated run, such as my.lab"))
 				}
 				f.runnerName = sim.RunnerName
+				applySuiteDefault(cmd.Flags(), apps, file, f.set, readOnce())
 			}
 			if err := f.chooseRunner(cmd.Flags()); err != nil {
 				return err
@@ -135,17 +136,13 @@ func (s *session) lab(ctx context.Context, std cmdline.Stdio, file string, src [
 		}
 		return readOnce()(path)
 	}
-	suites, err := parseSuites(s.std, s.apps, f.runner, []string{file}, &f.Suites)
+	testSuite, err := parseOne(s.std, s.apps, f.runner, file, &f.Suites)
 	if err == nil {
-		err = findPrograms(s.std, f.runner, suites)
-	}
-	if err == nil {
-		err = loadImages(ctx, s.std, f.runner, suites...)
+		err = loadImages(ctx, s.std, f.runner, testSuite)
 	}
 	if err != nil {
 		return err
 	}
-	testSuite := suites[0]
 	job := &lab.Job{Setup: &f.Setup, Suite: testSuite, Seed: f.seedOf(testSuite, 1), Out: s.std.Out}
 	if f.runner.About().Virtual {
 		return s.openReplay(ctx, job)

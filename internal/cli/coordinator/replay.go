@@ -104,6 +104,9 @@ func replayCommand(r runnerInfo, s *lab.Setup, testSuite *suite.Suite, seed uint
 	if err != nil {
 		return ""
 	}
+	if testSuite.Fast && !slices.Contains(runnerFlags, "--fast") { // override the suite's default
+		runnerFlags = append(runnerFlags, "--runner", sim.RunnerName)
+	}
 	words := append([]string{"lab", "--at", prompt.Seconds(at), "--sums", sums.String()},
 		reproduceFlags(runnerFlags, s, seed)...)
 	return commandLine(words, testSuite.File)

@@ -85,7 +85,7 @@ func (r *runBatch) runSuite(ctx context.Context, testSuite *suite.Suite, round i
 		title = fmt.Sprintf("%s, round %d", title, round)
 		_, _ = fmt.Fprintf(std.Out, "-- round %d of %s\n", round, phrase.Clean(testSuite.Name))
 	}
-	job := &lab.Job{Setup: &f.Setup, Suite: testSuite, Seed: f.seedOf(testSuite, round), Out: std.Out}
+	job := &lab.Job{Setup: f.setupOf(testSuite), Suite: testSuite, Seed: f.seedOf(testSuite, round), Out: std.Out}
 	if f.logs != "" {
 		job.Logs = filepath.Join(f.logs, r.runDir(testSuite, round))
 	}
@@ -165,7 +165,7 @@ func (r *runBatch) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, tit
 			p.Attach(c, bootstrap, p.Follow)
 		}
 	}
-	err := withExitCode(r.flags.runner.Run(ctx, job))
+	err := withExitCode(r.flags.runnerOf(job.Suite).Run(ctx, job))
 	if p != nil {
 		p.Close()
 	}
@@ -208,12 +208,12 @@ func (r *runBatch) reproduce(job *lab.Job, run *record.Run) []string {
 	if again := r.flags.reproduceCommand; again != nil { // the other commands need a suite file
 		return append([]string{"to repeat the random choices: " + again(job.Seed)}, buildFlagsHint(r.flags.runner, job.Suite)...)
 	}
-	return reproduceLines(r.flags.runner, job.Setup, job.Suite, job.Seed, run.FailureTime(), run)
+	return reproduceLines(r.flags.runnerOf(job.Suite), job.Setup, job.Suite, job.Seed, run.FailureTime(), run)
 }
 
 // head returns the initial record of a job's run.
 func (s *session) head(job *lab.Job) record.Run {
-	return runHead(job.Suite, s.flags.runner, job.Seed)
+	return runHead(job.Suite, s.flags.runnerOf(job.Suite), job.Seed)
 }
 
 // runHead returns the initial record of a run: what is known before its first step.

@@ -35,7 +35,7 @@ func runAll(t *testing.T, run func(context.Context, *lab.Job) error, change func
 	for _, name := range suites {
 		testfile.Write(t, filepath.Join(dir, name+".lab"), "peers alice\nlab sleep 1s\n")
 	}
-	f := &runFlags{runner: scripted{run: run}, runnerName: "process", seed: 7, seedSet: true, runPlan: runPlan{parallel: 1}}
+	f := &runFlags{runnerChoice: runnerChoice{runner: scripted{run: run}}, runnerName: "process", seed: 7, seedSet: true, runPlan: runPlan{parallel: 1}}
 	if change != nil {
 		change(f)
 	}
@@ -124,7 +124,7 @@ func TestRunWithAnErrorSaysHowToRepeatIt(t *testing.T) {
 		j.Book.Write(record.Change{End: &record.End{}})
 		return errors.New("no")
 	}
-	f := &runFlags{runner: scripted{run: run}, runnerName: "process", seed: 7, seedSet: true, runPlan: runPlan{parallel: 1}}
+	f := &runFlags{runnerChoice: runnerChoice{runner: scripted{run: run}}, runnerName: "process", seed: 7, seedSet: true, runPlan: runPlan{parallel: 1}}
 	f.reports.dir = t.TempDir()
 	var out strings.Builder
 	s := &session{flags: f, std: cmdline.Stdio{Out: &out, Err: &out}, display: &runDisplay{site: report.NewSite()}}

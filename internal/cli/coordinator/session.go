@@ -13,7 +13,6 @@ import (
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/report"
-	runnersim "peerlab.example/peerlab/internal/runner/sim"
 	"peerlab.example/peerlab/internal/system/gobuild"
 	"peerlab.example/peerlab/internal/system/memory"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -115,6 +114,9 @@ func (f *runFlags) withSession(
 		defer func() { err = errors.Join(err, stopUI()) }()
 	}
 	defer f.runner.Close()
+	if f.fast != nil {
+		defer f.fast.Close()
+	}
 	defer s.display.start()()
 	return work(ctx, s)
 }
@@ -153,8 +155,8 @@ func (s *session) runOnce(ctx context.Context, paths []string) error {
 	if err := errors.Join(f.reports.check(), cmdline.CheckDir("--logs", f.logs), f.checkDump(suites)); err != nil {
 		return cmdline.UsageError(err)
 	}
-	if simulated, ok := f.runner.(*runnersim.Runner); ok && len(suites) > 0 {
-		if err := simulated.Begin(ctx, &f.Setup, suites); err != nil {
+	if simulator, simulated := f.simulation(suites); len(simulated) > 0 {
+		if err := simulator.Begin(ctx, f.setupOf(simulated[0]), simulated); err != nil {
 			return cmp.Or(cmdline.Interrupted(ctx), withExitCode(err))
 		}
 	}
@@ -213,7 +215,7 @@ func (s *session) newMemoryGuard(suites []*suite.Suite) memoryGuard {
 		g.concurrentRuns = min(f.parallel, allRuns)
 	}
 	for _, testSuite := range suites {
-		g.add(testSuite, f.runner)
+		g.add(testSuite, f.runnerOf(testSuite))
 	}
 	return g
 }
@@ -237,5 +239,5 @@ func (s *session) parse(paths []string) (suites []*suite.Suite, err error) {
 		s.fileStamps[file] = cmp.Or(s.fileStamps[file], fileStamp(file))
 		return read(file)
 	}
-	return parseSuites(s.std, s.apps, f.runner, files, &f.Suites)
+	return parseSuites(s.std, s.apps, f.runner, f.fast, files, &f.Suites)
 }

@@ -59,9 +59,9 @@ func (s *simSession) readSimSuite(
 
 // parseOne parses one suite for a runner, and finds its programs.
 func parseOne(std cmdline.Stdio, apps []func() app.App, r runnerAbilities, file string, o *suite.Options) (*suite.Suite, error) {
-	suites, err := parseSuites(std, apps, r, []string{file}, o)
+	suites, err := parseSuites(std, apps, r, nil, []string{file}, o)
 	if err == nil {
-		err = findPrograms(std, r, suites)
+		err = findPrograms(std, r, suites[0]).orNil()
 	}
 	if err != nil {
 		return nil, err
