@@ -209,7 +209,7 @@ func (m *matrix) adviceWorks(t *testing.T, c *column) {
 						t.Errorf("%s: %v, but %s says %v", cell.file, r, name, there)
 					}
 				}
-			} else if strings.Contains(r.text, "remove --fast") {
+			} else if strings.Contains(r.text, "use --runner sim without --fast") {
 				if there := m.columns["sim"].refused[cell.file]; there != nil {
 					t.Errorf("%s: %v, but sim says %v", cell.file, r, there)
 				}

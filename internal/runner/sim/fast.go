@@ -96,5 +96,5 @@ func (s *Simulator) NeedDeterminism(flag string) error {
 	if s.Engine().Deterministic() {
 		return nil
 	}
-	return &runner.UsageError{Err: fmt.Errorf("%s needs deterministic runs; fix the cause above, or remove --fast", flag)}
+	return &runner.UsageError{Err: fmt.Errorf("%s needs deterministic runs; fix the cause above, or use --runner sim without --fast", flag)}
 }

@@ -47,6 +47,6 @@ func (w *envWatch) check(env []string) error {
 		return nil
 	}
 	return fmt.Errorf("env %s had no effect: all peers share one process, so os.Getenv does not see it; "+
-		"call app.Getenv(peer, %q) instead, or remove --fast (in go test, add -labseed 1)",
+		"call app.Getenv(peer, %q) instead, or use --runner sim without --fast (in go test, add -labseed 1)",
 		strings.Join(unread, ", "), unread[0])
 }

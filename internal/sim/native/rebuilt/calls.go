@@ -20,7 +20,7 @@ import (
 // Kind has the settings and system calls with which package native serves these guests.
 var Kind = &native.GuestKind{
 	Calls: native.NewCalls(hostCalls, threadCalls), RegionsAt: wire.HeaderAt, SharedFD: wire.SharedFD, HasPoller: true,
-	Alternative: "remove --fast",
+	Alternative: "use --runner sim without --fast",
 }
 
 // threadCalls has the calls about threads and signals. A guest has one thread, and gets signals
