@@ -3,6 +3,7 @@ package record
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"peerlab.example/peerlab/internal/event"
@@ -99,6 +100,12 @@ type Episode struct {
 
 // During reports whether the episode overlaps a stretch of time.
 func (e Episode) During(from, to time.Duration) bool { return e.From <= to && from <= e.To }
+
+// SilentKill begins Life.Kill and Episode.How if other peers did not see the connections close.
+const SilentKill = "silent"
+
+// IsSilentKill reports whether the episode began with a silent kill.
+func (e Episode) IsSilentKill() bool { return strings.HasPrefix(e.How, SilentKill) }
 
 // Episodes returns the faults in the order of their starts. Equal faults are one episode if they
 // overlap in time, or if only a restart lies between them. A peer that has exited counts as down

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"go.uber.org/goleak"
 
@@ -51,14 +52,15 @@ type crashing struct {
 	done chan struct{}
 }
 
-func (crashing) Attaches() bool                                            { return true }
-func (crashing) Ready(context.Context, string, Machine) error              { return nil }
-func (crashing) Commands(string, Machine) *command.Table                   { return nil }
-func (c crashing) Start(context.Context, string, Machine) (Process, error) { return c, nil }
-func (c crashing) Done() <-chan struct{}                                   { return c.done }
-func (crashing) Status() string                                            { return "exit status 2" }
-func (crashing) Signal(Signal) error                                       { return nil }
-func (crashing) Tail(int) []string                                         { return nil }
+func (crashing) Attaches() bool                                                   { return true }
+func (crashing) Ready(context.Context, string, Machine) error                     { return nil }
+func (crashing) StaysReady(context.Context, string, Machine, time.Duration) error { return nil }
+func (crashing) Commands(string, Machine) *command.Table                          { return nil }
+func (c crashing) Start(context.Context, string, Machine) (Process, error)        { return c, nil }
+func (c crashing) Done() <-chan struct{}                                          { return c.done }
+func (crashing) Status() string                                                   { return "exit status 2" }
+func (crashing) Signal(Signal) error                                              { return nil }
+func (crashing) Tail(int) []string                                                { return nil }
 
 // TestCrashBeforeClose checks that a peer that dies just before the end of the run makes it fail.
 func TestCrashBeforeClose(t *testing.T) {

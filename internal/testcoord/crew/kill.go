@@ -42,7 +42,9 @@ func (c *Crew) signalFor(how chaos.KillOptions) Signal {
 // These are the values of record.Life.Kill.
 var (
 	killNames       = map[Signal]string{Kill: "process only", CutPower: "power cut", Tear: "torn power cut"}
-	silentKillNames = map[Signal]string{Kill: "silent", CutPower: "silent power cut", Tear: "silent torn power cut"}
+	silentKillNames = map[Signal]string{
+		Kill: record.SilentKill, CutPower: record.SilentKill + " power cut", Tear: record.SilentKill + " torn power cut",
+	}
 )
 
 // kill kills an instance, and waits for its end. A silent kill first unplugs the machine from the

@@ -131,6 +131,9 @@ type Program interface {
 	// Ready waits until a peer takes the commands of Commands. After ctx has ended, its error says
 	// what the peer was lacking, and may be a *record.Verdict.
 	Ready(ctx context.Context, name string, m Machine) error
+	// StaysReady waits until a peer that is ready has passed a series of probes without a failure.
+	// That series must begin within a time.
+	StaysReady(ctx context.Context, name string, m Machine, within time.Duration) error
 	// Commands returns the commands that the coordinator runs for a peer. A peer that attaches runs all
 	// others itself. For such a peer, the table may be nil.
 	Commands(name string, m Machine) *command.Table

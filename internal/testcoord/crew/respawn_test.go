@@ -25,8 +25,9 @@ type mortal struct {
 	starts []string
 }
 
-func (*mortal) Attaches() bool                          { return false }
-func (*mortal) Commands(string, Machine) *command.Table { return &command.Table{} }
+func (*mortal) Attaches() bool                                                   { return false }
+func (*mortal) Commands(string, Machine) *command.Table                          { return &command.Table{} }
+func (*mortal) StaysReady(context.Context, string, Machine, time.Duration) error { return nil }
 func (*mortal) Ready(ctx context.Context, _ string, _ Machine) error {
 	return sleep.For(ctx, time.Second)
 }

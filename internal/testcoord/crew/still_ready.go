@@ -14,13 +14,14 @@ const notReadyAtEnd record.FailureKind = "not-ready-at-the-end"
 
 // AwaitReady waits until each of the named servers that runs is ready, and reports the others.
 // A server that has lost its database may stay up without ever serving again. AwaitSteady misses
-// that, because it checks only servers that have exited.
-func (c *Crew) AwaitReady(ctx context.Context, names []string) {
+// that, because it checks only servers that have exited. With series, one good probe is not
+// enough.
+func (c *Crew) AwaitReady(ctx context.Context, names []string, series bool) {
 	errs := make([]error, len(names))
 	var waiting sync.WaitGroup
 	for n, name := range names {
 		if c.Awake(name) {
-			waiting.Go(func() { errs[n] = c.probeAtEnd(ctx, name) })
+			waiting.Go(func() { errs[n] = c.probeAtEnd(ctx, name, series) })
 		}
 	}
 	waiting.Wait()
@@ -41,12 +42,19 @@ func (c *Crew) AwaitReady(ctx context.Context, names []string) {
 
 // probeAtEnd gives a server as long to become ready as a respawn does. If an active fault excuses
 // the server, it warns instead of returning the error.
-func (c *Crew) probeAtEnd(ctx context.Context, name string) error {
+func (c *Crew) probeAtEnd(ctx context.Context, name string, series bool) error {
+	m, limit := c.peer(name).machine, c.opt.StartTimeout
+	if c.opt.Respawn != nil {
+		limit += c.opt.Respawn(name)
+	}
 	for {
 		hindered := c.hinderingFault() != ""
-		limited, stop := context.WithTimeout(ctx, c.opt.Respawn(name)+c.opt.StartTimeout)
-		err := c.opt.Program.Ready(limited, name, c.peer(name).machine)
+		limited, stop := context.WithTimeout(ctx, limit)
+		err := c.opt.Program.Ready(limited, name, m)
 		stop()
+		if err == nil && series {
+			err = c.opt.Program.StaysReady(ctx, name, m, limit)
+		}
 		if err == nil || ctx.Err() != nil || !hindered {
 			return err
 		}

@@ -51,7 +51,7 @@ func TestReadyAtTheEnd(t *testing.T) {
 				t.Fatalf("%s: %v", name, err)
 			}
 			program.back = time.Now().Add(tt.unready)
-			c.AwaitReady(ctx, c.Servers())
+			c.AwaitReady(ctx, c.Servers(), false)
 			if got := book.Run(); len(got.Problems) != tt.problems || len(got.Warnings) != tt.warnings {
 				t.Errorf("%s: got the problems %v and the warnings %v, want %d and %d", name, got.Problems, got.Warnings, tt.problems, tt.warnings)
 			}

@@ -105,7 +105,8 @@ var marked = regexp.MustCompile(`\[(.+?)\]`)
 
 // title returns the line of a check as the table has it.
 func (c check) title() string {
-	return pick(c.client == "", "", "client / ") + strings.ReplaceAll(marked.ReplaceAllString(c.line, "$1"), "#", "")
+	prefix := pick(c.client == "", "", "client / ") + pick(c.defect == "", "", c.defect+" / ")
+	return prefix + strings.ReplaceAll(marked.ReplaceAllString(c.line, "$1"), "#", "")
 }
 
 // playOf returns the play of a cell. It uses a variable for each marked word that may be one. If none may, it uses
@@ -125,7 +126,8 @@ func playOf(c check, s scenario) *play {
 func newPlay(c check, s scenario, variables []int) *play {
 	p := &play{check: c, scenario: s, cues: map[string]func(*stage){}}
 	peers := "peers alice bob carol" + pick(c.client == "", "", " "+idleServer)
-	p.add(peers, "group trio = alice bob carol", pick(s.strict, "strict", ""), c.header)
+	p.add(peers, "group trio = alice bob carol", pick(s.strict, "strict", ""))
+	p.add(strings.Split(c.header, "\n")...)
 	if c.client != "" {
 		p.add("program server", "command unused = true", "for trio", "client driver "+c.client, "end")
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"peerlab.example/peerlab/internal/testcoord/suite"
 	"peerlab.example/peerlab/internal/testcoord/workload"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
@@ -27,6 +28,8 @@ type check struct {
 	header string
 	// client makes the trio clients, which answer the requests of this workload for nodes.
 	client string
+	// defect is a key of defects. It says how carol goes wrong, if she does not just forget all data.
+	defect string
 }
 
 // span is the time that a check is about.
@@ -93,7 +96,9 @@ func getsInOrder(otherwise ...int) sign {
 
 // allChecks returns the rows of the table.
 func allChecks() []check {
-	return slices.Concat(predicateChecks(), stepChecks(), ruleChecks(), allPeersChecks(), invariantChecks(), workloadChecks())
+	return slices.Concat(
+		predicateChecks(), stepChecks(), ruleChecks(), allPeersChecks(), invariantChecks(), workloadChecks(), demandChecks(),
+	)
 }
 
 // predicateChecks returns each predicate with within, never and always.
@@ -285,4 +290,29 @@ func workloadChecks() []check {
 		all = append(all, atClients(name, strings.Replace(settings, "[60]", "[200]", 1), name))
 	}
 	return all
+}
+
+// defects spoil only some requests, so that only the demands of the edition notice them.
+var defects = map[string]quirk{
+	"errors": everyNth(3, busy),
+	"gaps":   only("list", everyNth(2, func(request) (any, error) { return "", nil })),
+	"a hang": func(r request) (any, error) {
+		if r.n == 1 {
+			<-r.ctx.Done()
+		}
+		return r.do()
+	},
+}
+
+// demandChecks returns the workloads with each of the defects.
+func demandChecks() []check {
+	const set, register = "[set] add [add] read [list]", "[register] read [get] write [put]"
+	demand := func(defect, load, header string) check {
+		return check{
+			line: "workload " + load + " at [trio] rate [200] recovery 1s for 1s", header: suite.Edition + "\n" + header,
+			defect: defect, right: "yyy", wrong: "yyn", span: aSecond,
+		}
+	}
+	const requests = "program server\ncommand add value = POST http://localhost/$value\ncommand list = GET http://localhost/"
+	return []check{demand("errors", set, ""), demand("errors", register, ""), demand("gaps", set, ""), demand("a hang", set, requests)}
 }

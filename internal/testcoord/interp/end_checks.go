@@ -126,20 +126,22 @@ func (c *Coordinator) runEndChecks(ctx context.Context, last bool) (cleanup []*s
 // get no final reads, because the extra commands could affect their checks.
 func (c *Coordinator) checkInvariant(ctx context.Context, i *invariant.Invariant) record.Verdict {
 	complete := c.nothingFailed()
-	var silent []record.Warning
-	var remarks []string
+	var final record.Verdict // on the final reads
 	if i.History != nil && c.suite.Strict && complete && ctx.Err() == nil {
-		silent, remarks = workload.ReadKeys(ctx, workloadLab{c, &stackSet{}}, c.peersInvolvedIn(i.History.Reads), i.History)
+		final = workload.ReadKeys(ctx, workloadLab{c, &stackSet{}}, c.peersInvolvedIn(i.History.Reads), i.History)
 	}
 	run := c.RecordForChecks()
 	run.Missed = c.Missed()
 	v := i.Check(run)
-	for _, remark := range remarks {
-		v.AddBasis(remark)
+	if final.Result == record.Undecided && v.Result != record.CheckViolated && ctx.Err() == nil {
+		v.Result, v.Summary, v.Warnings = final.Result, final.Summary, nil
+	}
+	if final.Basis != "" {
+		v.AddBasis(final.Basis)
 	}
 	// Some peers did not answer the final reads. The other warnings only follow from that.
-	if silent != nil {
-		v.Warnings = silent
+	if final.Warnings != nil {
+		v.Warnings = final.Warnings
 	}
 	if !complete || ctx.Err() != nil {
 		v.Warnings = slices.DeleteFunc(v.Warnings, record.Warning.IsStrict)

@@ -59,6 +59,8 @@ func (*fakeRunner) Attaches() bool                                    { return t
 func (*fakeRunner) Ready(context.Context, string, crew.Machine) error { return nil }
 func (r *fakeRunner) machine(name string) crew.Machine                { return fakeMachine{runner: r, name: name} }
 
+func (*fakeRunner) StaysReady(context.Context, string, crew.Machine, time.Duration) error { return nil }
+
 func (r *fakeRunner) Commands(name string, _ crew.Machine) *command.Table {
 	if r.commands == nil {
 		return nil

@@ -30,6 +30,7 @@ type stage struct {
 	roster rosterFeed
 	slow   atomic.Bool // whether commands take slowClient
 
+	defect quirk // how a wrong peer answers the commands of the store; if it is nil, the peer forgets all
 	store  *store
 	mu     sync.Mutex
 	memory *nodeMemory // guarded by mu
@@ -78,8 +79,8 @@ const idleServer = "db"
 
 // runOnStage runs a suite for the trio. It calls cue at the beginning of each section. It needs a synctest
 // bubble.
-func runOnStage(ctx context.Context, s *suite.Suite, cue func(s *stage, title string)) (*record.Run, error) {
-	st := &stage{actors: map[string]*actor{}, store: newStore(), memory: newNodeMemory()}
+func runOnStage(ctx context.Context, s *suite.Suite, defect quirk, cue func(s *stage, title string)) (*record.Run, error) {
+	st := &stage{defect: defect, actors: map[string]*actor{}, store: newStore(), memory: newNodeMemory()}
 	st.roster.sizes = make(chan int, 2) // one for each round
 	for _, name := range append([]string{idleServer}, trio...) {
 		a := &actor{name: name, stage: st, log: event.New(name, event.Keep), done: make(chan struct{})}
@@ -95,6 +96,9 @@ func runOnStage(ctx context.Context, s *suite.Suite, cue func(s *stage, title st
 		Book: book, Program: st, Bootstrap: &st.roster, StepTimeout: 2 * time.Second,
 		Machine: func(name string) crew.Machine { return st.actors[name] },
 	}}
+	if s.Demands.Responses {
+		opt.Clocks = crew.SimulatedClocks
+	}
 	if s.Program.Kind == program.Node || s.Program.HasClients() {
 		nodes := program.New(s.Program, &program.Run{
 			BlameClient: func(name, line string, mistake error) { st.BlameClient(name, line, mistake) },
@@ -111,6 +115,8 @@ func runOnStage(ctx context.Context, s *suite.Suite, cue func(s *stage, title st
 func (*stage) Attaches() bool                                    { return true }
 func (*stage) Ready(context.Context, string, crew.Machine) error { return nil }
 func (*stage) Commands(string, crew.Machine) *command.Table      { return nil }
+
+func (*stage) StaysReady(context.Context, string, crew.Machine, time.Duration) error { return nil }
 
 // Start runs a real agent for an actor.
 func (s *stage) Start(_ context.Context, name string, _ crew.Machine) (crew.Process, error) {
@@ -174,7 +180,12 @@ func actorTable(a *actor) *command.Table {
 		}
 	}
 	stored := func(name string, params ...string) app.Spec {
+		var calls atomic.Int64 // of this command, while the peer is wrong
 		return spec(name, func(s *actorState, args []string) (any, error) {
+			if !s.yes && a.stage.defect != nil {
+				do := func() (any, error) { return a.stage.store.do(name, args), nil }
+				return a.stage.defect(request{peer: a.name, name: name, args: args, n: int(calls.Add(1)), do: do, ctx: a.life})
+			}
 			return pick(s.yes, a.stage.store, newStore()).do(name, args), nil
 		}, params...)
 	}

@@ -133,6 +133,16 @@ func only(name string, q quirk) quirk {
 	}
 }
 
+// everyNth applies a quirk to one of n requests.
+func everyNth(n int, q quirk) quirk {
+	return func(r request) (any, error) {
+		if r.n%n != 0 {
+			return r.do()
+		}
+		return q(r)
+	}
+}
+
 // rewrite changes the results of one command.
 func rewrite(name string, change func(result any) (any, error)) quirk {
 	return only(name, func(r request) (any, error) {

@@ -67,6 +67,35 @@ func TestReady(t *testing.T) {
 	}
 }
 
+func TestReadyMustPassInARow(t *testing.T) {
+	t.Parallel()
+	failsIf := func(fails bool) string { return map[bool]string{true: "exit status 1"}[fails] }
+	for name, tt := range map[string]struct {
+		probe func(p *process, n int64) string
+		ready bool
+	}{
+		"is slow":              {func(p *process, _ int64) string { return p.work(25 * time.Second) }, true},
+		"has dead connections": {func(_ *process, n int64) string { return failsIf(n < 100 && n%2 == 0) }, true},
+		"often fails":          {func(_ *process, n int64) string { return failsIf(n%10 == 0) }, false},
+		"often hangs": {func(p *process, n int64) string {
+			return p.work(map[int64]time.Duration{0: time.Hour}[n%10])
+		}, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			m := serverWith(0, func(p *process, _ crew.Command, n int64) string { return tt.probe(p, n) })
+			c, err := startServer(t.Context(), &Spec{Ready: []Probe{{Action: Action{Line: line("probe")}}}}, m)
+			defer c.Close()
+			if err != nil {
+				t.Fatalf("%s: %v", name, err)
+			}
+			c.AwaitReady(t.Context(), c.Servers(), true)
+			if got := c.Record().Problems; (len(got) == 0) != tt.ready {
+				t.Errorf("%s: got the problems %v, want ready = %t", name, got, tt.ready)
+			}
+		})
+	}
+}
+
 func TestEveryReadyLineMustPass(t *testing.T) {
 	t.Parallel()
 	probe := func(text string, within time.Duration) Probe {

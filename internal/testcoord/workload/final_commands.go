@@ -4,8 +4,10 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 
+	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/invariant"
@@ -64,11 +66,12 @@ func AskAgain(ctx context.Context, lab Lab, peers []string, line string) record.
 
 // ReadKeys reads each key of a linearizability invariant once more, at all running peers, so that a
 // lost last write shows. It repeats each read until it returns a value, or until the default
-// recovery time is over. It records the successful reads, and returns a warning for the peers that
-// should have answered but did not. remarks name the peers that a fault has excused.
-func ReadKeys(
-	ctx context.Context, lab Lab, peers []string, checked *invariant.History,
-) (warnings []record.Warning, remarks []string) {
+// recovery time is over. It records the successful reads.
+//
+// The verdict has a warning for the peers that should have answered but did not, and its basis
+// names those that a fault has excused. It is Undecided if faults excuse all readers of a key, and
+// otherwise has no result.
+func ReadKeys(ctx context.Context, lab Lab, peers []string, checked *invariant.History) (found record.Verdict) {
 	h := defaultHistory(lab, peers)
 	if checked.AnyServes { // one answering peer is enough
 		h.Serving = "any"
@@ -82,10 +85,15 @@ func ReadKeys(
 	for _, line := range r.lines {
 		h.warnOfSilentPeers(r.asked(line), strconv.Quote(line))
 		if h.strictWarnings != nil {
+			found = record.Verdict{Warnings: h.strictWarnings}
 			break
 		}
+		if found.Result == "" && r.unread(line) {
+			found = record.Undecided.Verdict("no peer answered the final read %q; end all faults before the suite ends", line)
+		}
 	}
-	return h.strictWarnings, h.remarks
+	found.Basis = strings.Join(h.remarks, "; ")
+	return found
 }
 
 // keyReader has the state of ReadKeys.
@@ -127,6 +135,14 @@ func (r *keyReader) round(ctx context.Context) (done bool) {
 		done = done && !nobodyAnswered(asked) && len(r.unexcusedSilences(asked)) == 0
 	}
 	return done
+}
+
+// unread reports whether no peer has answered a line, although some are up. A suite may end all peers.
+func (r *keyReader) unread(line string) bool {
+	if asked := r.asked(line); len(asked) > 0 {
+		return nobodyAnswered(asked)
+	}
+	return slices.ContainsFunc(r.faults().Active(), func(f fault) bool { return f.Kind == event.Freeze })
 }
 
 // asked returns the latest read of a line at each peer.

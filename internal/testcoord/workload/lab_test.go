@@ -25,6 +25,7 @@ type lab struct {
 	ranges Ranges
 	notes  []string
 	strict bool
+	steady bool
 	busy   time.Duration // until then, the suite may change faults
 
 	viaClients bool
@@ -85,7 +86,7 @@ func (l *lab) run(name string, more ...[2]string) record.Verdict {
 			l.t.Fatal(err)
 		}
 	}
-	job := Job{Settings: *settings, Line: 1, Seed: 1, Strict: l.strict}
+	job := Job{Settings: *settings, Line: 1, Seed: 1, Strict: l.strict, SteadyService: l.steady}
 	l.ranges.Assign(&job)
 	v, figures, err := Run(l.t.Context(), l, l.wire, job)
 	l.figures = figures

@@ -12,11 +12,14 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// watchForRepeats reads again at the end of the recovery time, because a queue may redeliver a job
+// readLate reads again at the end of the recovery time, because a queue may redeliver a job
 // long after it first took effect. In real time, it does so only if the suite has set "recovery".
 // The wait does not count toward the suite's timeout. It returns passed, the verdict so far, unless
-// faults keep a strict suite from reading.
-func (w *commandSet) watchForRepeats(ctx context.Context, passed record.Verdict, loadEnd time.Duration) record.Verdict {
+// values are lost by then, or faults keep a strict suite from reading. Only a strict suite needs
+// the values that may be late.
+func (w *commandSet) readLate(
+	ctx context.Context, passed record.Verdict, loadEnd time.Duration, mayBeLate func(trackedValue) bool,
+) record.Verdict {
 	if len(w.repeatedValues()) > 0 {
 		return passed
 	}
@@ -27,11 +30,18 @@ func (w *commandSet) watchForRepeats(ctx context.Context, passed record.Verdict,
 	defer sleep.PauseTimeout(ctx)()
 	w.awaitEndOfRecovery(ctx, loadEnd)
 	w.probing = true
-	var reads []*operation
+	reads := make([]*operation, len(w.Peers))
+	var lost []trackedValue
 	w.retryAfterFaults(ctx, w.lab.Now(), func() bool {
-		reads = append(reads, w.readAtEachPeer(ctx)...)
-		return !nobodyAnswered(reads) && w.worthRetrying(reads) == nil
+		w.updateReads(ctx, reads)
+		lost = slices.DeleteFunc(w.values.missingIn(reads...), func(v trackedValue) bool { return !w.Strict && mayBeLate(v) })
+		return len(lost) == 0 && !nobodyAnswered(reads) && w.worthRetrying(reads) == nil
 	})
+	if len(lost) > 0 {
+		if found, _ := w.verdict(reads, lost); found.Result == record.CheckViolated || w.Strict {
+			return found
+		}
+	}
 	const what = "the read for late repeats"
 	w.warnOfSilentPeers(reads, what)
 	const excused = "no peer answered %s; end all faults before the workload ends"

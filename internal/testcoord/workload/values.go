@@ -32,6 +32,8 @@ type valueTracker struct {
 	indexes map[int]int  // maps each value to its index in all
 	early   map[int]bool // the numbers that a read returned before they were sent
 	readers map[string]*peerReads
+
+	regressions []regression // in the order of their ends
 }
 
 // peerReads is what a peer has returned.
@@ -54,6 +56,8 @@ func (v *valueTracker) begin(o *operation) {
 	if n, ok := o.request[v.field].(int); ok {
 		v.indexes[n] = len(v.all)
 		v.all = append(v.all, trackedValue{number: n, index: len(v.all), add: o})
+	} else if o.isRead() {
+		o.shownBefore = slices.Clone(v.readers[o.Peer].with)
 	}
 }
 
@@ -62,6 +66,7 @@ func (v *valueTracker) begin(o *operation) {
 // difference from the previous read, unless another checker needs whole reads.
 func (v *valueTracker) end(o *operation, wholeReads bool) {
 	const long = 500 // bytes
+	defer func() { o.shownBefore = nil }()
 	if !o.Passed() {
 		return
 	}
@@ -91,6 +96,7 @@ func (v *valueTracker) see(r *peerReads, read *operation, list []int) {
 			v.early[n] = true
 		}
 	}
+	v.noteRegression(read, copies)
 	r.latest = later(r.latest, read)
 	r.with = append(r.with, make([]*operation, len(v.all)-len(r.with))...)
 	for i := range v.all {
@@ -141,6 +147,12 @@ func (v *valueTracker) missingIn(reads ...*operation) (missing []trackedValue) {
 		}
 	}
 	return missing
+}
+
+// unknownSoFar returns a function that reports whether a value was not yet known at this call.
+func (v *valueTracker) unknownSoFar() func(trackedValue) bool {
+	earlier := slices.Clone(v.all)
+	return func(t trackedValue) bool { return t.index >= len(earlier) || earlier[t.index].known == nil }
 }
 
 // difference compares two sorted lists, as in "57 values; new: 1000055 1000056; gone: 1000003".
