@@ -72,6 +72,8 @@ type addition struct {
 	// active is set if a fault lasts to the end of the run, and effect is then that of the fault.
 	active bool
 	effect effect
+	// strands is set if the fault can leave a connection half open.
+	strands bool
 }
 
 func allAdditions() []addition {
@@ -101,6 +103,7 @@ func (f fault) additions(peer string) (all []addition) {
 	}
 	add := func(when string, a addition) {
 		a.name, a.header = lasting+", "+when, f.header
+		a.strands = f.kind == chaos.Move || f.kind == chaos.Router
 		if peer == "x" {
 			a.bystanders = "x"
 		}

@@ -68,7 +68,7 @@ func (c cell) suite() string {
 }
 
 // silencesB reports whether the defect only keeps b from answering.
-func (c cell) silencesB() bool { return c.defect == "hang-b" || c.defect == "errors-b" }
+func (c cell) silencesB() bool { return strings.HasSuffix(c.defect, "-b") }
 
 // exists reports whether the addition fits. "serving any" needs a workload, and allows a silent peer.
 func (c cell) exists() bool {
@@ -76,10 +76,16 @@ func (c cell) exists() bool {
 }
 
 // hasExcuse reports whether a correct system that needs the bystander would look the same.
-// Such a cell may pass, if the run names the silent peer.
+// Such a cell may pass, if the run names the excuse.
 func (c cell) hasExcuse() bool {
+	switch c.defect {
+	case "hang-once":
+		return c.addition.effect == isolates || c.addition.strands
+	case "unready": // any server may be needed for readiness
+		return c.addition.active && c.addition.effect != mild
+	}
 	return c.silencesB() && (c.addition.effect == isolates || c.addition.effect == halts && c.check.clients)
 }
 
-// namesSilentPeer matches the remark that b or its client was excused.
-var namesSilentPeer = regexp.MustCompile(`\b(b|c2) \(excused by `)
+// namesExcuse matches the remark that b, its client, a request or a readiness probe was excused.
+var namesExcuse = regexp.MustCompile(`\b(b|c2|still open) \(excused by |is not ready at the end, but`)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"peerlab.example/peerlab/internal/testcoord/suite"
 	"peerlab.example/peerlab/internal/testcoord/workload"
 )
 
@@ -26,7 +27,7 @@ const correct = "correct"
 const twoWrites = "a put k 1\nlab sleep 700ms\n? a put k 2\nlab sleep 1s"
 
 var checks = []check{
-	atServers("set", `add "add" read "list" duplicates none`, "lose diverge hang-b hang-all refuse repeat repeat-late"),
+	atServers("set", `add "add" read "list" duplicates none`, "lose lose-late diverge hang-b hang-all refuse repeat repeat-late"),
 	atServers("register", `write "put" read "get"`, "forget stale diverge hang-b refuse"),
 	atClients("set", "", "lose hang-b"),
 	atClients("register", "", "forget errors-b"),
@@ -40,6 +41,9 @@ var checks = []check{
 	atClients("pn-counter", "", "miscount errors-b"),
 	atClients("unique-ids", "", "forget hang-b"),
 	atClients("echo", "", "hang-b"),
+	inEdition(atServers("set", `add "add" read "list"`, "sporadic refuse-b gap hang-once panic unready")),
+	inEdition(atServers("register", `write "put" read "get"`, "sporadic refuse-b")),
+	inEdition(atClients("txn-list-append", "consistency-models serializable", "sporadic")),
 	{
 		name: "agree", defects: "diverge hang-b errors-b",
 		invariant: "invariant a,b within 400ms agree on get k", steps: twoWrites,
@@ -65,6 +69,12 @@ func atServers(name, settings, defects string) check {
 func atClients(name, settings, defects string) check {
 	steps := "workload " + name + " " + settings + load
 	return check{name: "client-" + name, defects: defects, workload: name, clients: true, steps: steps}
+}
+
+// inEdition adds the demands of the edition to a check.
+func inEdition(c check) check {
+	c.name, c.header = "edition-"+c.name, suite.Edition
+	return c
 }
 
 func TestEveryWorkloadHasItsRow(t *testing.T) {

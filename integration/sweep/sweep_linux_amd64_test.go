@@ -84,8 +84,8 @@ func (l lab) problem(t *testing.T, c cell, file string, run *record.Run) string 
 			return "the correct store fails"
 		}
 	case run.OK() && c.hasExcuse():
-		if !namesSilentPeer.MatchString(describe(run)) {
-			return "the run passes, and does not name the silent peer"
+		if !namesExcuse.MatchString(describe(run)) {
+			return "the run passes, and does not name the excuse"
 		}
 	case run.OK():
 		return "the run passes"
@@ -122,5 +122,5 @@ func describe(run *record.Run) string {
 			lines = append(lines, "warning: "+w.Text)
 		}
 	}
-	return strings.Join(lines, "\n")
+	return strings.Join(append(lines, record.WarningLines(run.Warnings)...), "\n")
 }

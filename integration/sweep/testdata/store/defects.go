@@ -12,6 +12,7 @@ type store struct {
 	answers map[string]object // by the ID of the request, so that retries are harmless
 	defect  string
 	onset   time.Time // when the defect begins
+	spoilt  int       // the requests that the defect has seen
 }
 
 type write struct {
@@ -28,13 +29,32 @@ func (s *store) arm(defect string) {
 
 func (s *store) has(defect string) bool { return s.defect == defect && !time.Now().Before(s.onset) }
 
+// nth counts a request if a defect has begun, and returns its number. Otherwise it returns 0.
+func (s *store) nth(defect string) int {
+	if !s.has(defect) {
+		return 0
+	}
+	s.spoilt++
+	return s.spoilt
+}
+
+// ready fails most probes if the store is unready.
+func (s *store) ready() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.nth("unready")%3 == 0
+}
+
 func (s *store) serve(r request) object {
 	s.mu.Lock()
-	if s.has("hang-all") || s.has("hang-b") && r.Via == "b" {
+	if s.has("hang-all") || s.has("hang-b") && r.Via == "b" || r.Via == "a" && s.nth("hang-once") == 1 {
 		s.mu.Unlock()
 		select {}
 	}
 	defer s.mu.Unlock()
+	if s.nth("panic") == 1 {
+		panic("a bug")
+	}
 	if s.answers[r.ID] == nil {
 		s.answers[r.ID] = s.execute(r)
 	}
@@ -42,8 +62,8 @@ func (s *store) serve(r request) object {
 }
 
 func (s *store) execute(r request) object {
-	refusesWrites := s.has("refuse") || s.defect == "never-write"
-	if s.has("errors-b") && r.Via == "b" || refusesWrites && isWrite(r.Body) {
+	refusesWrites := s.has("refuse") || s.defect == "never-write" || s.has("refuse-b") && r.Via == "b"
+	if s.has("errors-b") && r.Via == "b" || refusesWrites && isWrite(r.Body) || s.nth("sporadic")%5 == 1 {
 		return refusal(unavailable)
 	}
 	d := newData()
@@ -77,6 +97,10 @@ func (s *store) hides(w write, r request) bool {
 	switch {
 	case s.has("lose"):
 		return w.at.Before(s.onset)
+	case s.has("lose-late"): // after the first final read, but within the recovery
+		return time.Since(s.onset) > 2500*time.Millisecond
+	case s.has("gap"): // a peer has shown these values before, and does so again
+		return time.Since(s.onset) > 300*time.Millisecond && time.Since(s.onset) < 700*time.Millisecond
 	case s.has("forget"):
 		return true
 	case s.has("stale"):

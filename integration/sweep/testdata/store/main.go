@@ -82,7 +82,11 @@ func runServer(name string) {
 		go serve(request{Body: object{"type": "init"}}) // opens a connection for "lab reset"
 	}
 	go keepSyncing()
-	http.HandleFunc("/ready", func(http.ResponseWriter, *http.Request) {})
+	http.HandleFunc("/ready", func(w http.ResponseWriter, _ *http.Request) {
+		if !s.ready() {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+	})
 	http.HandleFunc("/arm/{defect}/{seed}", func(_ http.ResponseWriter, r *http.Request) {
 		if r.PathValue("seed") == "1" { // so a search also has a seed that passes
 			s.arm(r.PathValue("defect"))
