@@ -57,6 +57,18 @@ func (m *Machine) dnsFaults(of netip.Addr) (faults []network.Fault) {
 	return faults
 }
 
+// LookUp applies the faults to a look-up of a name of an address. It returns the fault that hits
+// it, or "", and whether the look-up hangs instead of failing.
+func (m *Machine) LookUp(of netip.Addr) (fault string, hangs bool) {
+	for _, r := range m.dnsFaults(of) {
+		m.world.faultHit[r.ID] = true
+		if !hangs {
+			fault, hangs = r.ID, r.Delay == network.DNSHang
+		}
+	}
+	return fault, hangs
+}
+
 // hideNames makes HostsFile agree with the faults. It keeps the lines that programs have added.
 func (m *Machine) hideNames() {
 	if !m.nameServer.IsValid() && !slices.ContainsFunc(m.world.faults, isDNSFault) {
@@ -135,18 +147,14 @@ func (s *Socket) askNameServer(p Packet) {
 	}
 	m, w := s.machine, s.machine.world
 	addr := m.addressOf(query.Questions[0].Name)
-	faults, hangs := m.dnsFaults(addr), false
-	for _, r := range faults {
-		w.faultHit[r.ID] = true
-		hangs = hangs || r.Delay == network.DNSHang
-	}
+	fault, hangs := m.LookUp(addr)
 	if hangs {
 		if len(s.queries) < maxQueuedPackets {
 			s.queries = append(s.queries, p)
 		}
 		return
 	}
-	if reply, err := dnsReply(query, addr, len(faults) > 0); err == nil {
+	if reply, err := dnsReply(query, addr, fault != ""); err == nil {
 		header := Header{Hops: defaultHops, Interface: Loopback}
 		w.sendPacket(event{kind: datagram, machine: m, from: m.nameServer, to: p.From, data: reply, header: header}, p.From)
 	}

@@ -35,7 +35,7 @@ type fragmentState struct {
 func (s *Socket) pickFault(kind network.FaultKind) string {
 	w := s.machine.world
 	for _, r := range w.faults {
-		if r.Kind != kind || s.process.Controls || s.other.process.Controls {
+		if r.Kind != kind || s.atCoordinator() || s.other.atCoordinator() {
 			continue
 		}
 		p := w.path(s.local.Addr(), s.remote.Addr(), s.channel())
@@ -45,6 +45,10 @@ func (s *Socket) pickFault(kind network.FaultKind) string {
 	}
 	return ""
 }
+
+// atCoordinator reports whether the coordinator has this socket on its own machine. One that it has
+// opened on a peer's machine carries a command of that peer; see Bind.
+func (s *Socket) atCoordinator() bool { return s.process.Controls && s.machine == s.process.Machine }
 
 // faultRandom returns the random numbers of a fault for the data from this end.
 func (s *Socket) faultRandom(id string) *rand.Rand {

@@ -100,7 +100,7 @@ func TestTruncateEndsBothDirectionsAfterAPart(t *testing.T) {
 	}
 }
 
-func TestPartialMessagesSpareOtherLinksAndTheCoordinator(t *testing.T) {
+func TestPartialMessagesSpareOtherLinksAndTheCoordinatorsMachine(t *testing.T) {
 	for rule, controls := range map[string]bool{
 		"fragment 100% bob -> alice": false, "truncate 100% bob -> alice": false,
 		"fragment 100%": true, "truncate 100%": true,

@@ -33,6 +33,7 @@ func (s *Socket) truncates(n int) bool {
 	}
 	w := s.machine.world
 	w.faultHit[id] = true
+	s.noteCut(id)
 	w.traceDelivery(Delivery{What: Dropped, From: s.local, To: s.other.local, Fault: id})
 	part := s.out[:pickCut(s.faultRandom(id), size)]
 	s.other.receiveData(part)
