@@ -40,18 +40,24 @@ func (c *Crew) runAtCoordinator(k *call, line string) {
 		defer cancel()
 		var out strings.Builder
 		var o command.Outcome
+		var cut error
 		switch {
 		case k.traffic && c.opt.Meter != nil:
 			o = c.readMeter(ctx, k.instance)
 		case isGauge(line):
 			o = c.answerGauge(ctx, k.instance, Gauge(line))
 		default:
+			ctx := context.WithValue(ctx, cutKey{}, &cut)
 			o = (&command.Executor{Table: k.peer.commands}).Execute(ctx, line, &app.Env{Out: &out, Remote: true})
 		}
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if isClosed(k.ended) {
 			return
+		}
+		if cut != nil && k.failsIfCut {
+			k.passedButCut, o = o.Err == nil, command.Outcome{Err: cut}
+			out.Reset()
 		}
 		k.cut = record.Cut{Output: o.Cut, Result: o.Cut}
 		k.addOutput(strings.ToValidUTF8(out.String(), "\ufffd"))

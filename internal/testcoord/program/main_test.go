@@ -27,6 +27,7 @@ type machine struct {
 	run    func(p *process, c crew.Command) string
 	server string // where all connections go
 	stdin  io.WriteCloser
+	cutBy  string // the fault that cuts all connections, or ""
 }
 
 func (*machine) Addresses() crew.Addresses {
@@ -34,14 +35,22 @@ func (*machine) Addresses() crew.Addresses {
 }
 
 func (m *machine) Dial(ctx context.Context, _ string) (net.Conn, error) {
-	return new(net.Dialer).DialContext(ctx, "tcp", m.server)
+	c, err := new(net.Dialer).DialContext(ctx, "tcp", m.server)
+	return conn{c, m.cutBy}, err
 }
+
+type conn struct {
+	net.Conn
+	cutBy string
+}
+
+func (c conn) CutBy() string { return c.cutBy }
 
 func (m *machine) Exec(_ context.Context, c crew.Command) (crew.Process, error) {
 	if c.File == "missing" {
 		return nil, io.ErrClosedPipe
 	}
-	p := &process{done: make(chan struct{}), killed: make(chan struct{}), asked: make(chan struct{})}
+	p := &process{done: make(chan struct{}), killed: make(chan struct{}), asked: make(chan struct{}), cutBy: m.cutBy}
 	if c.Connect != nil {
 		c.Connect(m.stdin)
 	}
@@ -56,11 +65,12 @@ func (m *machine) Exec(_ context.Context, c crew.Command) (crew.Process, error) 
 type process struct {
 	done, killed, asked chan struct{}
 	kill, ask           func()
-	status              string
+	status, cutBy       string
 }
 
 func (p *process) Done() <-chan struct{} { return p.done }
 func (p *process) Status() string        { return p.status }
+func (p *process) CutBy() string         { return p.cutBy }
 func (*process) Tail(int) []string       { return nil }
 
 func (p *process) Signal(s crew.Signal) error {

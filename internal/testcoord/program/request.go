@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 
 	"peerlab.example/peerlab/app"
@@ -106,12 +107,49 @@ func request(ctx context.Context, m crew.Machine, a Action, vars escapedVars, re
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", crew.ErrNotRun, err)
 	}
+	var conns connections
+	result, err := send(r, func(ctx context.Context, _, addr string) (net.Conn, error) {
+		return conns.add(m.Dial(ctx, addr))
+	})
+	// A body without a length ends with its connection, so a part of it looks like the whole.
+	if cut := conns.cutError(); cut != nil {
+		return nil, cut
+	}
+	return result, err
+}
+
+// connections has the connections of one request: the first one, and one for each redirect.
+type connections struct {
+	mu  sync.Mutex
+	all []net.Conn // guarded by mu
+}
+
+// add notes the result of a dial, and returns it.
+func (c *connections) add(conn net.Conn, err error) (net.Conn, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err == nil {
+		c.all = append(c.all, conn)
+	}
+	return conn, err
+}
+
+// cutError returns an error if a fault has cut one of the connections.
+func (c *connections) cutError() (err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, conn := range c.all {
+		err = cmp.Or(err, crew.CutError(conn))
+	}
+	return err
+}
+
+// send sends a request over new connections, and returns the body of the answer.
+func send(r *http.Request, dial func(ctx context.Context, network, addr string) (net.Conn, error)) (any, error) {
 	redirected := false
 	client := &http.Client{
 		// Each request has its own connection, so that none has seen an earlier fault.
-		Transport: &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, addr string) (net.Conn, error) {
-			return m.Dial(ctx, addr)
-		}},
+		Transport: &http.Transport{DisableKeepAlives: true, DialContext: dial},
 		CheckRedirect: func(_ *http.Request, before []*http.Request) error {
 			redirected = true
 			if len(before) >= 10 {
