@@ -3,6 +3,7 @@ package host
 import (
 	"encoding/json"
 	"slices"
+	"strconv"
 
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/sim"
@@ -27,6 +28,26 @@ func (l *simulatedLab) connected(w *machine.World) (names []string) {
 		}
 	}
 	return names
+}
+
+// requestFault answers sim.CutBy and sim.LookUp for an HTTP request of the named peer.
+func (l *simulatedLab) requestFault(w *machine.World, how sim.Control, name, args string) int32 {
+	m := l.machine(w, name)
+	fault, hangs := "", false
+	if how == sim.LookUp {
+		fault, hangs = m.LookUp(w.Address(l.ip(args)))
+	} else {
+		port, _ := strconv.ParseUint(args, 10, 16) // comes from package inside
+		fault = m.CutBy(uint16(port))
+	}
+	if fault == "" {
+		return 0
+	}
+	writeAnswer(w, sim.FaultFile, fault)
+	if hangs {
+		return sim.LookUpHangs
+	}
+	return 1
 }
 
 // faultHit answers sim.FaultHit.

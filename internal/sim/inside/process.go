@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 
 	"peerlab.example/peerlab/internal/sim"
@@ -54,7 +55,8 @@ type process struct {
 	peer, id string
 	command  crew.Command
 	done     chan struct{}
-	status   int32 // valid when done is closed
+	status   int32           // valid when done is closed
+	cutBy    strings.Builder // likewise
 }
 
 // collect reports whether the process has ended. It then passes on the output of a client.
@@ -65,6 +67,7 @@ func (p *process) collect() bool {
 	if p.command.Role == crew.Client {
 		copyFile(p.command.Stdout, sim.StdoutFile)
 		copyFile(p.command.Stderr, sim.StderrFile)
+		copyFile(&p.cutBy, sim.CutByFile)
 	}
 	close(p.done)
 	return true
@@ -78,6 +81,9 @@ func copyFile(to io.Writer, file string) {
 }
 
 func (p *process) Done() <-chan struct{} { return p.done }
+
+// CutBy implements crew.Cuttable.
+func (p *process) CutBy() string { return p.cutBy.String() }
 
 func (p *process) Status() string {
 	const hangup, interrupt, killed, terminated = 128 + 1, 128 + 2, 128 + 9, 128 + 15
