@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"sync/atomic"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -106,14 +107,37 @@ func (m *machine) Dial(ctx context.Context, addr string) (net.Conn, error) {
 		return nil, dialError(addr, err)
 	}
 	callerEnd, relayEnd := net.Pipe()
+	conn := &relayedConn{Conn: callerEnd}
+	receive := func() (*supervisorv1.DialResponse, error) {
+		chunk, err := stream.Recv()
+		if status.Code(err) == codes.Aborted {
+			conn.failure.Store(&net.OpError{Op: "read", Net: "tcp", Err: callError(err)})
+		}
+		return chunk, err
+	}
 	// The relay lasts until the run ends at the latest. Closing the machines does not wait for it,
 	// because an HTTP client that uses this method may still dial at that time.
 	go func() {
 		defer end()
-		supervisor.Relay(relayEnd, func(b []byte) error { return stream.Send(&supervisorv1.DialRequest{Data: b}) }, stream.Recv)
+		supervisor.Relay(relayEnd, func(b []byte) error { return stream.Send(&supervisorv1.DialRequest{Data: b}) }, receive)
 	}()
 	context.AfterFunc(streamCtx, func() { _ = relayEnd.Close() })
-	return callerEnd, nil
+	return conn, nil
+}
+
+// relayedConn is a connection through a supervisor. If it fails there, as after a reset, Read returns
+// that error instead of io.EOF.
+type relayedConn struct {
+	net.Conn
+	failure atomic.Pointer[net.OpError]
+}
+
+func (c *relayedConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if failure := c.failure.Load(); err != nil && failure != nil {
+		return n, failure
+	}
+	return n, err
 }
 
 // dialError words a failure as package net does.

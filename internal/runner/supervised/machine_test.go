@@ -215,6 +215,29 @@ func TestDial(t *testing.T) {
 	}
 }
 
+func TestResetIsNotTheEndOfTheData(t *testing.T) {
+	t.Parallel()
+	m := supervise(t.Context(), t, newLab(t, ""), true)
+	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = l.Close() }()
+	conn, err := m.Dial(t.Context(), l.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = conn.Close() }()
+	other, err := l.AcceptTCP()
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, _ = other.SetLinger(0), other.Close()
+	if _, err := io.ReadAll(conn); err == nil || !strings.Contains(err.Error(), "connection reset by peer") {
+		t.Errorf("got error %v, want a reset", err)
+	}
+}
+
 func TestRestricted(t *testing.T) {
 	t.Parallel()
 	m := supervise(t.Context(), t, newLab(t, "program sh note.txt"), true, "echo", "mine")

@@ -81,6 +81,21 @@ func (m *machine) Dial(stream supervisorv1.MachineService_DialServer) error {
 		return err
 	}
 	_ = stream.Send(&supervisorv1.DialResponse{}) // if this fails, Relay ends at once
-	Relay(conn, func(b []byte) error { return stream.Send(&supervisorv1.DialResponse{Data: b}) }, stream.Recv)
+	watched := &watchedConn{Conn: conn}
+	Relay(watched, func(b []byte) error { return stream.Send(&supervisorv1.DialResponse{Data: b}) }, stream.Recv)
+	if failed, ok := errors.AsType[*net.OpError](watched.readErr); ok { // a reset must not look like the end of the data
+		return status.Error(codes.Aborted, failed.Err.Error())
+	}
 	return nil
+}
+
+// watchedConn remembers the error of its latest Read.
+type watchedConn struct {
+	net.Conn
+	readErr error
+}
+
+func (c *watchedConn) Read(b []byte) (n int, err error) {
+	n, c.readErr = c.Conn.Read(b)
+	return n, c.readErr
 }
