@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"strconv"
 	"sync"
 	"syscall"
 	"time"
@@ -46,6 +47,21 @@ func (system) Listen(ctx context.Context, addr string) (net.Listener, error) {
 		return nil, explainBind(addr, err)
 	}
 	return systemInbound().listen(l), nil
+}
+
+// ReservePort replaces the port 0 in addr by a free one, and keeps the system from picking that port
+// for other sockets until release is called. A server can thus close its listener, and get the same
+// port again. Connections are refused in between.
+//
+// That works only for System on Linux. Otherwise, and after errors, which Listen then reports, it
+// returns addr.
+func ReservePort(n Network, addr string) (reserved string, release func()) {
+	if host, port, _ := net.SplitHostPort(addr); n == System() && port == "0" && CheckReal() == nil {
+		if port, release, err := bindFreePort(withLoopback(addr)); err == nil {
+			return net.JoinHostPort(host, strconv.Itoa(port)), release
+		}
+	}
+	return addr, func() {}
 }
 
 // systemInbound limits all listeners of this process, since they share its file descriptors. A

@@ -13,14 +13,16 @@ import (
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/network"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
 // Bootstrap is the bootstrap service of a run, at a fixed address. Suites can stop and wipe it.
 type Bootstrap struct {
-	config daemon.ServerConfig
-	addr   string
-	delay  atomic.Int64 // nanoseconds before each answer
+	config      daemon.ServerConfig
+	addr        string
+	releasePort func()       // ends the reservation of addr's port
+	delay       atomic.Int64 // nanoseconds before each answer
 
 	mu    sync.Mutex
 	store *memory.Store // guarded by mu; outlives the service
@@ -30,10 +32,14 @@ type Bootstrap struct {
 // StartBootstrap starts the service with an empty store. listen is host:port. Port 0 picks a free
 // port, which stays the same after a restart.
 func StartBootstrap(ctx context.Context, listen string, c daemon.ServerConfig) (*Bootstrap, error) {
-	s := &Bootstrap{config: c, addr: listen, store: memory.New(0)}
+	s := &Bootstrap{config: c, store: memory.New(0)}
+	s.addr, s.releasePort = network.ReservePort(c.Network, listen)
 	s.config.Role, s.config.Name, s.config.Before = "bootstrap", "bootstrap", s.wait
-	var err error
-	s.addr, err = s.start(ctx)
+	addr, err := s.start(ctx)
+	if err != nil {
+		s.releasePort()
+	}
+	s.addr = addr
 	return s, err
 }
 
@@ -105,6 +111,7 @@ func (s *Bootstrap) Wipe(ctx context.Context) error {
 func (s *Bootstrap) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	defer s.releasePort()
 	return s.close()
 }
 

@@ -2,6 +2,11 @@ package workbench
 
 import (
 	"context"
+	"errors"
+	"net"
+	"net/netip"
+	"runtime"
+	"syscall"
 	"testing"
 	"time"
 
@@ -84,6 +89,31 @@ func TestBootstrap(t *testing.T) {
 	must(s.Wipe(ctx))
 	must(s.Start(ctx))
 	want(2)
+}
+
+func TestStoppedBootstrapKeepsItsPort(t *testing.T) {
+	t.Parallel()
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux can reserve a port")
+	}
+	ctx := t.Context()
+	s, err := StartBootstrap(ctx, "127.0.0.1:0", daemon.ServerConfig{Network: network.System(), Log: zerolog.Nop()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := s.Stop(ctx); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := network.System().Dial(ctx, network.RPC, s.Addr()); !network.Refused(err) {
+		t.Errorf("connection to the stopped service: got %v, want it refused", err)
+	}
+	fromItsPort := net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(netip.MustParseAddrPort(s.Addr()))}
+	if _, err := fromItsPort.DialContext(ctx, "tcp", s.Addr()); !errors.Is(err, syscall.EADDRINUSE) {
+		t.Errorf("another socket at its port: got %v, want EADDRINUSE", err)
+	}
+	if err := errors.Join(s.Start(ctx), s.Close()); err != nil {
+		t.Error(err)
+	}
 }
 
 func contextWithin(t *testing.T, d time.Duration) (context.Context, context.CancelFunc) {
