@@ -118,11 +118,24 @@ func (f *searchSession) realChecksums() (build, project string, err error) {
 	for _, s := range suites {
 		named = append(named, namedFiles(s)...)
 		for _, p := range s.Project {
-			copied = append(copied, phrase.Each(p.Entries, func(e suite.Entry) string { return e.From })...)
+			copied = append(copied, f.inputsOf(p)...)
 		}
 	}
 	executable, err := os.Executable()
 	return contentChecksum(append(named, executable)), contentChecksum(copied), err
+}
+
+// inputsOf returns the files that a "files" line copies, except those in the directories of --report
+// and --out, where CI jobs keep their own logs. If the line asks for a path in such a directory, as
+// "files ." does with "--report .", that directory counts.
+func (f *searchSession) inputsOf(p *suite.ProjectPath) []string {
+	paths := phrase.Each(p.Entries, func(e suite.Entry) string { return e.From })
+	for _, dir := range []string{f.dir, f.out} {
+		if dir != "" && !isWithin(p.From, dir) {
+			paths = slices.DeleteFunc(paths, func(path string) bool { return isWithin(path, dir) })
+		}
+	}
+	return paths
 }
 
 // contentChecksum returns a checksum of files. It skips those to which this command's output is
