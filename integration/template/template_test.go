@@ -21,7 +21,7 @@ func TestNew(t *testing.T) {
 	if out, want := run(t, dir, "go", "test", "-vet=all", "-v", "."), "--- PASS: TestSuites/greeter/everybody_hears_alice"; !strings.Contains(out, want) {
 		t.Errorf("want %q in\n%s", want, out)
 	}
-	run(t, dir, "go", "run", ".", "coordinator", "run", "greeter.lab")
+	run(t, dir, "go", "run", ".", "coordinator", "run", "--runner", "process", "greeter.lab")
 	if testing.Short() { // the rest builds the WebAssembly simulation
 		return
 	}

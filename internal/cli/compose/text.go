@@ -39,7 +39,7 @@ func (c *converter) systemText() []byte {
 const suiteTemplate = `# This suite checks that the services start, and that they recover from faults.
 # Its title says what it does not test. Update the title when you add checks.
 suite   {title}
-strict
+edition 2
 include {system}
 
 # To check that no acknowledged write is lost, adapt and uncomment these commands and the workload.
