@@ -83,6 +83,13 @@ var inReleasedFiles = map[string]struct {
 			"clients/power": "power loss at", "clients/txn": "write cycle",
 		},
 	},
+	"71a88f53": {
+		revision: 1,
+		pages: map[string]string{
+			".": "member info nobody", "compose/run": "values were repeated", "compose/faults": "dns hang",
+			"compose/tests": "failed test: order 2", "compose/unready": "not ready at the end",
+		},
+	},
 }
 
 func bobAt(addr string) []peer.RememberedMember {

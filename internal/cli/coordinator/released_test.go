@@ -36,6 +36,12 @@ func TestReleasedResultsKeepTheirFields(t *testing.T) {
 		"clients/txn/run.json":     reflect.TypeFor[record.Run](),
 		"clients/search.json":      reflect.TypeFor[searchResult](),
 		"clients/txn.json":         reflect.TypeFor[searchResult](),
+		"compose/run/run.json":     reflect.TypeFor[record.Run](),
+		"compose/faults/run.json":  reflect.TypeFor[record.Run](),
+		"compose/tests/run.json":   reflect.TypeFor[record.Run](),
+		"compose/unready/run.json": reflect.TypeFor[record.Run](),
+		"compose/search.json":      reflect.TypeFor[searchResult](),
+		"compose/tests.json":       reflect.TypeFor[searchResult](),
 	} {
 		for _, commit := range released.With(file) {
 			result := reflect.New(resultType).Interface()

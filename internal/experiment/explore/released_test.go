@@ -18,6 +18,7 @@ func TestReleasedJournals(t *testing.T) {
 		"native/searched/search.journal":              {4, 0},
 		"unmodified/searched/search.journal":          {4, 0},
 		"clients/searched/search.journal":             {4, 0},
+		"compose/searched/search.journal":             {4, 0},
 		"shards/talk.shard-2-of-2.journal":            {3, 0},
 		"study/study.journal":                         {4, 4},
 		"grid-shards/grid.study-shard-2-of-2.journal": {2, 2},

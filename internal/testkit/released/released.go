@@ -16,6 +16,7 @@ import (
 // Commits are the releases, oldest first.
 var Commits = []string{
 	"7df4f3b9", "4cb83130", "a827a43c", "507cfcdb", "7e9205a5", "f8c03135", "b45cdd02", "30c61674", "10eec016",
+	"71a88f53",
 }
 
 //go:embed testdata
