@@ -3,11 +3,15 @@ package coordinator
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"peerlab.example/peerlab/internal/record"
+	runnersim "peerlab.example/peerlab/internal/runner/sim"
+	"peerlab.example/peerlab/internal/testcoord/lab"
+	"peerlab.example/peerlab/internal/testcoord/suite"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
@@ -35,6 +39,23 @@ func TestPromptOpensAtTheMomentOfTheFailure(t *testing.T) {
 		step.Moment = moment
 		if got := (&record.Run{Steps: []record.Step{step}}).FailureTime(); got != want {
 			t.Errorf("with the moment %s: got %s, want %s", moment, got, want)
+		}
+	}
+}
+
+// unbuilt is a simulator that has checksums without a build.
+type unbuilt struct{ runnersim.Simulator }
+
+func (*unbuilt) Sums(*suite.Suite, *record.Run) (*runnersim.Sums, error) {
+	return &runnersim.Sums{}, nil
+}
+
+func TestReplayOfWebAssemblyOverridesTheSuitesDefault(t *testing.T) {
+	t.Parallel()
+	for _, fast := range []bool{false, true} {
+		got := replayCommand(&unbuilt{}, &lab.Setup{}, &suite.Suite{File: "x.lab", Fast: fast}, 7, time.Second, nil)
+		if strings.HasSuffix(got, " --runner sim x.lab") != fast {
+			t.Errorf("got %q for a suite whose Fast is %t", got, fast)
 		}
 	}
 }
