@@ -25,6 +25,12 @@ import (
 // fastByDefault is a sentence for the help of these commands.
 const fastByDefault = `For a suite with "` + suite.Edition + `", the default is --fast; --runner overrides that.`
 
+// impliesSim reports whether --fast is set without --runner, which selects the simulation.
+func impliesSim(flags *pflag.FlagSet) bool {
+	fast, _ := flags.GetBool("fast") // false if the command lacks the flag
+	return fast && flags.Changed("fast") && !flags.Changed("runner")
+}
+
 // leavesRunnerOpen reports whether no flag chooses a runner or an engine.
 func leavesRunnerOpen(flags *pflag.FlagSet) bool {
 	return !slices.ContainsFunc([]string{"runner", "netns", "fast", "guest"}, flags.Changed)
