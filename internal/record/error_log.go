@@ -50,6 +50,9 @@ type FailureLog struct {
 	SinceFault []Event
 	// AtFailed has the errors of the peers at which the check failed.
 	AtFailed []Event
+	// Unleveled has the lines without a level of those peers, and OthersUnleveled those of the other
+	// peers since the first fault. See Run.UnleveledLines.
+	Unleveled, OthersUnleveled []Event
 }
 
 // Lines selects a few lines, and formats them in the order of time. The peer that fails a check is
@@ -58,8 +61,8 @@ func (l FailureLog) Lines() (lines []string) {
 	candidates := slices.Concat(
 		l.WithValue[max(0, len(l.WithValue)-1):],
 		lastOfEachPeer(l.AtFailed, 1), lastOfEachPeer(l.SinceFault, 1),
-		lastOfEachPeer(l.WithValue, 1), lastOfEachPeer(l.WithValue, LogLinesShown),
-		lastOfEachPeer(l.AtFailed, 2),
+		lastOfEachPeer(l.WithValue, 1), lastOfEachPeer(l.Unleveled, 1), lastOfEachPeer(l.WithValue, LogLinesShown),
+		lastOfEachPeer(l.AtFailed, 2), lastOfEachPeer(l.Unleveled, 2), lastOfEachPeer(l.OthersUnleveled, 1),
 	)
 	var shown []Event
 	for _, e := range candidates {

@@ -24,7 +24,7 @@ type Explanation struct {
 	Causes []string `json:"causes,omitempty"`
 	// Parts has the statements of all causes. Within a cause, each statement explains the one before.
 	Parts []Part `json:"parts,omitempty"`
-	// Faults describes the latest faults before Moment, one on each line.
+	// Faults describes some of the faults before Moment, one on each line; see Run.FaultLines.
 	Faults []string `json:"faults,omitempty"`
 	// Timeline is set if the states that a rule checked have changed. It lists those changes and
 	// the faults in the order of time. States shows each peer's state at Moment, unless the step's
@@ -120,10 +120,13 @@ func (all Faults) Rules() (rules []string) {
 const faultsListed = 8
 
 // Latest returns as many faults as an explanation has room for. It leaves out those that ended first.
-func (all Faults) Latest() Faults {
+func (all Faults) Latest() Faults { return all.withCorruptions(all.latest(faultsListed)) }
+
+// latest returns the n faults that ended last.
+func (all Faults) latest(n int) Faults {
 	over := func(e Episode) time.Duration { return e.To + e.Network.Delay } // delayed data arrives later
 	kept := slices.SortedStableFunc(slices.Values(all), func(a, b Episode) int { return cmp.Compare(over(a), over(b)) })
-	return all.withCorruptions(kept[max(0, len(kept)-faultsListed):])
+	return kept[max(0, len(kept)-n):]
 }
 
 // withCorruptions adds the latest corruptions to a selection of faults, and sorts the result by

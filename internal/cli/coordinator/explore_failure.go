@@ -51,6 +51,7 @@ var faultClassNames = map[chaos.Class]string{
 // causeLines says which faults a failure needs, or why that is not known.
 func (f *exploreCommand) causeLines(g *explore.Group) (lines []string) {
 	fromIncludedFile := func(fault record.TimedFault) bool { return fault.File != "" }
+	moves := func(fault record.TimedFault) bool { return fault.Fault.Moves }
 	switch s := g.Shrunk; {
 	case g.Result == record.Inconclusive: // it is never shrunk
 	case s == nil && len(f.explore.Suite.Chaos) > 0 && g.Run != nil && slices.ContainsFunc(g.Run.TimedFaults, fromIncludedFile):
@@ -64,6 +65,10 @@ func (f *exploreCommand) causeLines(g *explore.Group) (lines []string) {
 		lines = f.faultLines(s)
 		if class, known := faultClassNames[s.Needs]; known {
 			lines = append(lines, "mildest fault: "+class)
+		}
+		needsMove := s.Repeats && !s.Unfinished && slices.ContainsFunc(s.Faults, moves)
+		if needsMove && f.explore.Suite.MoveHint() != "" {
+			lines = append(lines, "it needs a move; "+f.explore.Suite.MoveHint())
 		}
 	}
 	// ClassesLeft means that time ran out before all classes of faults were tried. If shrinking is

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/experiment/explore"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -65,6 +66,19 @@ func TestOnlyOneLineAsksForMoreShrinking(t *testing.T) {
 		got := f.causeLines(&explore.Group{ClassesLeft: true, Shrunk: &explore.Shrunk{Unfinished: unfinished}})
 		if strings.Count(strings.Join(got, "\n"), "--shrink") != 1 {
 			t.Errorf("got %q, want one line with --shrink", got)
+		}
+	}
+}
+
+func TestAdviceOnlyIfTheFailureNeedsAMove(t *testing.T) {
+	t.Parallel()
+	var f exploreCommand
+	f.explore.Suite = &suite.Suite{Chaos: []*suite.Step{{Action: &suite.Chaos{Kinds: chaos.Cloud}}}}
+	for _, tt := range []struct{ moves, unfinished, want bool }{{true, false, true}, {false, false, false}, {true, true, false}} {
+		fault := record.TimedFault{}.With(chaos.Fault{Kind: chaos.Stop, Peers: []string{"app"}, Moves: tt.moves})
+		shrunk := &explore.Shrunk{Faults: []record.TimedFault{fault}, Repeats: true, Unfinished: tt.unfinished}
+		if got := strings.Join(f.causeLines(&explore.Group{Shrunk: shrunk}), "\n"); strings.Contains(got, "!move") != tt.want {
+			t.Errorf("%+v: got %q", tt, got)
 		}
 	}
 }

@@ -70,6 +70,9 @@ func (l *simulatedLab) diagnose(w *machine.World, peer string) (d crew.Diagnosis
 		return d
 	}
 	d.ListenAddrs = m.ListenAddrs()
+	if dial := m.StaleDial; dial.Addr.IsValid() {
+		d.StaleAddr, d.StaleAgo = dial.Addr.String(), w.Now()-dial.At
+	}
 	byProgram := map[string][]machine.ThreadWait{}
 	for _, p := range m.Processes() {
 		if s, is := p.Instance().(machine.Stackless); is && !p.Client {

@@ -21,8 +21,8 @@ import (
 // trace has what the host captures of the peers: their output, and what became of their packets and
 // connections. The host normally writes these events straight to the record of the run. So they
 // cost the simulated coordinator no work, and do not change the run. The coordinator gets only the
-// events that a program announces in special log lines (event.FromLine), until it asks for all with
-// sim.Reveal.
+// events that a program announces in special log lines (event.FromLine) and the panics of HTTP
+// handlers, until it asks for all with sim.Reveal.
 type trace struct {
 	runStart     time.Duration // the time of the world at which the run began
 	ownProtocols bool          // whether the peers use peerlab's gossip and gRPC
@@ -51,6 +51,8 @@ type peerTrace struct {
 	// errors are the latest log lines at the level error. Copies of the trace share this slice, so
 	// it is never changed in place.
 	errors []record.Event
+	// unleveled is like errors, for the lines on standard error that have no level.
+	unleveled []record.Event
 }
 
 // errorsKept limits peerTrace.errors.
@@ -103,10 +105,24 @@ func (l *simulatedLab) tracedPeer(ip netip.Addr) (int, bool) {
 }
 
 // traceOutput records the output of a peer's program.
-func (l *simulatedLab) traceOutput(w *machine.World, m *machine.Machine, b []byte) {
-	if i, ok := l.tracedPeer(m.IP); ok {
-		l.addLines(w, i, l.trace.peers[i].lines.Add(b))
+func (l *simulatedLab) traceOutput(w *machine.World, m *machine.Machine, b []byte, stderr bool) {
+	i, ok := l.tracedPeer(m.IP)
+	if !ok {
+		return
 	}
+	p := &l.trace.peers[i]
+	lines := p.lines.Add(b)
+	l.addLines(w, i, lines)
+	if stderr {
+		for _, e := range lines {
+			p.unleveled = record.AppendUnleveled(p.unleveled, l.trace.eventOf(i, w.Now(), e))
+		}
+	}
+}
+
+// eventOf returns an event of a peer at a time of the world, as the record has it.
+func (t *trace) eventOf(peer int, at time.Duration, e *eventv1.Event) record.Event {
+	return record.Event{At: at - t.runStart, Life: max(0, t.peers[peer].starts-1), Event: e}
 }
 
 // traceEnd records the last line of a peer's program.
@@ -190,13 +206,13 @@ func (l *simulatedLab) addFlow(w *machine.World, k flowKey, at time.Duration, co
 func (l *simulatedLab) addEvent(w *machine.World, peer int, at time.Duration, e *eventv1.Event, excerpt *record.Excerpt) {
 	t := &l.trace
 	e.Node, e.Time = l.peers[peer], timestamppb.New(w.Epoch.Add(at))
-	captured := record.Event{At: at - t.runStart, Life: max(0, t.peers[peer].starts-1), Event: e}
+	captured := t.eventOf(peer, at, e)
 	if captured.IsError() {
 		kept := t.peers[peer].errors
 		excess := max(0, len(kept)+1-errorsKept)
 		t.peers[peer].errors = append(slices.Clip(kept[excess:]), captured) // Clip forces a copy
 	}
-	if t.revealed || event.FromLine(e) {
+	if t.revealed || event.FromLine(e) || crew.IsHandlerPanic(e) {
 		t.waiting = append(t.waiting, captured)
 		if len(t.waiting) == 1 { // one signal is enough, because the coordinator fetches all
 			signalCoordinator(w, sim.MoreCaptured)
@@ -231,7 +247,7 @@ func (l *simulatedLab) sendLogLines(w *machine.World, value string) {
 	var all []record.Event
 	for _, p := range l.trace.peers {
 		if value == "" {
-			all = append(all, p.errors...)
+			all = slices.Concat(all, p.errors, p.unleveled)
 		} else {
 			all = append(all, record.LinesWith(p.log.Kept(), value)...)
 		}

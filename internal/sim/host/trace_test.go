@@ -10,6 +10,7 @@ import (
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/machine"
+	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
 // tracing returns a lab of alice and bob without programs, whose run began after one second.
@@ -57,11 +58,11 @@ func TestTraceKeepsFirstAndLatestLines(t *testing.T) {
 	l, w, book := tracing(t)
 	bob := &machine.Machine{Config: machine.Config{IP: l.ip("bob")}}
 	for i := range 6007 {
-		l.traceOutput(w, bob, fmt.Appendln(nil, i))
+		l.traceOutput(w, bob, fmt.Appendln(nil, i), false)
 	}
 	other := *l
 	other.trace = l.trace.clone()
-	other.traceOutput(w, bob, []byte("only in the copy\n"))
+	other.traceOutput(w, bob, []byte("only in the copy\n"), false)
 	l.endTrace(w)
 	run := book.Run()
 	if len(run.Events) != 6000 || run.LeftOut["log lines"] != 7 {
@@ -71,5 +72,26 @@ func TestTraceKeepsFirstAndLatestLines(t *testing.T) {
 		if got := run.Events[i].GetLogLine().GetText(); got != want {
 			t.Errorf("line %d is %q, want %q", i, got, want)
 		}
+	}
+}
+
+func TestOnlyStandardErrorIsQuotedWithoutALevel(t *testing.T) {
+	t.Parallel()
+	l, w, _ := tracing(t)
+	bob := &machine.Machine{Config: machine.Config{IP: l.ip("bob")}}
+	l.traceOutput(w, bob, []byte("read ECONNRESET\n"), true)
+	l.traceOutput(w, bob, []byte("stored\n"), false)
+	if got := l.trace.peers[1].unleveled; len(got) != 1 || got[0].String() != `0.000s bob: log_line text="read ECONNRESET"` {
+		t.Errorf("got %v, want only the line of standard error", got)
+	}
+}
+
+func TestHandlerPanicGoesToTheCoordinator(t *testing.T) {
+	t.Parallel()
+	l, w, _ := tracing(t)
+	bob := &machine.Machine{Config: machine.Config{IP: l.ip("bob")}}
+	l.traceOutput(w, bob, []byte("http: panic serving 10.0.0.1:1: a bug\ncreated by net/http.(*Server).Serve\n"), true)
+	if got := l.trace.waiting; len(got) != 1 || got[0].GetNode() != "bob" || !crew.IsHandlerPanic(got[0].Event) {
+		t.Errorf("got %v, want the panic of bob", got)
 	}
 }

@@ -2,6 +2,7 @@ package machine
 
 import (
 	"net/netip"
+	"time"
 
 	"peerlab.example/peerlab/internal/network/nat"
 )
@@ -89,4 +90,21 @@ func (m *Machine) replaceFile(path string, content []byte) {
 func (m *Machine) markReplaced(n *inode) {
 	n.modified = max(n.modified+1, m.WallClock())
 	n.changed = n.modified
+}
+
+// StaleDial is an attempt to connect to a vacant address.
+type StaleDial struct {
+	Addr netip.Addr
+	At   time.Duration
+}
+
+// noteDial updates m.StaleDial.
+func (m *Machine) noteDial(ip netip.Addr) {
+	w := m.world
+	ip = w.private(ip)
+	if w.vacant(ip) {
+		m.StaleDial = StaleDial{ip, w.Now()}
+	} else if m.StaleDial.Addr.IsValid() && w.firstAddr(ip) == w.firstAddr(m.StaleDial.Addr) {
+		m.StaleDial = StaleDial{}
+	}
 }

@@ -99,3 +99,16 @@ func TestRouterFollowsAMove(t *testing.T) {
 		t.Errorf("got %q, want a greeting for the new public address", got)
 	}
 }
+
+func TestStaleDialLastsUntilTheNewAddressIsDialed(t *testing.T) {
+	l := newLab(t, 1)
+	l.at(alice).Move(fresh)
+	l.at(carol)
+	for _, step := range []struct{ dial, want netip.Addr }{{alice, alice}, {carol, alice}, {fresh, netip.Addr{}}} {
+		l.start(bob, "visit", bob.String(), step.dial.String()+":7000")
+		l.Run(l.Now() + time.Second)
+		if got := l.at(bob).StaleDial.Addr; got != step.want {
+			t.Errorf("after a dial of %s: got %s, want %s", step.dial, got, step.want)
+		}
+	}
+}

@@ -35,7 +35,7 @@ func (c *Crew) BlameClient(name, line string, mistake error) {
 		Kind:    malformedAnswer,
 		Details: []string{phrase.Clean(cutLine(line))},
 	}
-	c.panics = append(c.panics, recoveredPanic{v, name, c.Now()})
+	c.panics = append(c.panics, recoveredPanic{verdict: v, peer: name, at: c.Now()})
 	c.clientFailed()
 }
 

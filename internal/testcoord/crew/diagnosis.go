@@ -23,6 +23,10 @@ type Diagnosis struct {
 	Waits []string
 	// ListenAddrs are the addresses at which the machine accepts TCP connections.
 	ListenAddrs []netip.AddrPort
+	// StaleAddr is an address that a peer has left, and that the machine dialed StaleAgo ago. It is
+	// empty if the machine has dialed that peer's new address since.
+	StaleAddr string
+	StaleAgo  time.Duration
 }
 
 // FatalSignal describes the death of a process.

@@ -1,6 +1,7 @@
 package crew
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,8 +19,8 @@ import (
 // Facts returns what preceded a failure at some peers: the faults, and the flows that routers had
 // blocked. If peers is empty, it lists the flows of all peers.
 func (c *Crew) Facts(run *record.Run, moment time.Duration, peers []string) record.Explanation {
-	out := record.Explanation{Moment: moment, Peers: peers, Faults: run.FaultsBefore(moment).Lines()}
-	out.Signals = c.signalsBefore(moment, peers)
+	out := record.Explanation{Moment: moment, Peers: peers, Faults: run.FaultLines(moment, peers)}
+	out.Signals, out.Hint = c.signalsBefore(moment, peers), c.staleAddressHint(run, moment)
 	if n := c.Missed(); n > 0 {
 		out.Faults = append(out.Faults, fmt.Sprintf("this fault list may be incomplete; events lost: %d", n))
 	}
@@ -98,6 +99,6 @@ func (c *Crew) reportProblem(f record.Verdict, at time.Duration, peers ...string
 		}
 	}
 	p := record.Problem{Text: f.Summary, FailureKind: f.Kind, Details: f.Details, At: at, Explanation: c.Facts(run, at, peers)}
-	p.Hint = c.MissingFileHint(peers, f.Summary+"\n"+strings.Join(f.Details, "\n"))
+	p.Hint = cmp.Or(p.Hint, c.MissingFileHint(peers, f.Summary+"\n"+strings.Join(f.Details, "\n")))
 	c.opt.Book.Write(record.Change{Problem: &p})
 }

@@ -68,7 +68,9 @@ func (c *Crew) addLines(i *instance, lines []*eventv1.Event) {
 // its field "event". The caller holds the lock.
 func (c *Crew) capture(i *instance, e *eventv1.Event, excerpt *record.Excerpt) {
 	e.Node, e.Time = i.peer.Name, cmp.Or(e.GetTime(), timestamppb.Now())
-	if c.logLinesExposed || event.FromLine(e) {
+	if IsHandlerPanic(e) {
+		c.recordHandlerPanic(i.peer, e)
+	} else if c.logLinesExposed || event.FromLine(e) {
 		c.storeEvent(i, e)
 	} else if taken := (record.Event{At: c.Now(), Life: i.n, Event: e}); excerpt.Add(taken) {
 		// The event belongs to the start of the excerpt. The others wait for endLogs.
@@ -94,7 +96,7 @@ func (c *Crew) ExposeLogLines(earlier ...record.Event) {
 func (c *Crew) CaptureEvent(e *eventv1.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if p := c.peers[e.GetNode()]; p != nil && p.instance != nil && !c.closed {
+	if p := c.peers[e.GetNode()]; p != nil && p.instance != nil && (!c.closed || IsHandlerPanic(e)) {
 		c.capture(p.instance, e, &p.net)
 	}
 }

@@ -35,6 +35,7 @@ type LogLines struct {
 
 	partial []byte // the incomplete last line, cut to maxScanBytes
 	length  int    // the uncut length of that line
+	panics  panicScanner
 	// lossy is set once a line has lost fields, and warned once TruncationWarning has said so.
 	lossy, warned bool
 }
@@ -54,17 +55,28 @@ func (l *LogLines) Add(b []byte) (events []*eventv1.Event) {
 		l.partial = append(l.partial, line[:min(len(line), room)]...)
 		l.length += len(line)
 		if whole {
-			events = append(events, l.End()...)
+			events = append(events, l.endLine()...)
 		}
 	}
 	return events
 }
 
-// End completes the current line, and returns its events: a log_line event, followed by a custom
-// event if the line names one in its field "event".
+// End returns the remaining events of a process that has exited.
 func (l *LogLines) End() []*eventv1.Event {
+	events := l.endLine()
+	return append(events, l.panics.end()...)
+}
+
+// endLine completes the current line, and returns its events. See also IsHandlerPanic.
+func (l *LogLines) endLine() []*eventv1.Event {
 	partial, length := l.partial, l.length
 	l.partial, l.length = nil, 0
+	return append(l.lineEvents(partial, length), l.panics.scan(partial)...)
+}
+
+// lineEvents returns a log_line event, followed by a custom event if the line names one in its field
+// "event". partial is the start of a line of that length.
+func (l *LogLines) lineEvents(partial []byte, length int) []*eventv1.Event {
 	head := partial[:min(length, maxLineBytes)]
 	text := strings.TrimRight(string(head), " \t\r") + cutMark(length-maxLineBytes)
 	level, text := event.LevelOf(colors.ReplaceAllString(text, ""))

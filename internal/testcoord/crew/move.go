@@ -9,6 +9,7 @@ import (
 
 	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // This file moves peers to other addresses, as happens when a container is rescheduled. A peer gets
@@ -154,5 +155,6 @@ func (c *Crew) moveTo(p *peer, a Address, remark string) error {
 		other.aliases = slices.DeleteFunc(other.aliases, pointsHere)
 	}
 	c.addInstantFault(p, event.Move, "to "+place+remark)
+	c.vacated[from.Host] = fmt.Sprintf(`"move %s to %s" at %s`, p.Name, place, record.Seconds(c.Now()))
 	return nil
 }

@@ -17,6 +17,8 @@ type recoveredPanic struct {
 	verdict record.Verdict
 	peer    string
 	at      time.Duration
+	// inHandler is set if net/http has recovered it. It then fails the run only after ForbidHandlerPanics.
+	inHandler bool
 }
 
 // recordPanic keeps a recovered panic until reportPanics records it as a failure. If a step is
@@ -35,13 +37,21 @@ func (c *Crew) recordPanic(i *instance, m *testcoordv1.Panic) {
 	}
 	p.panicKinds = append(p.panicKinds, kind)
 	msg := phrase.Clean(cutLine(fmt.Sprintf("%s panicked in %s: %s", p.Name, m.GetCallback(), m.GetValue())))
-	c.panics = append(c.panics, recoveredPanic{record.Verdict{Summary: msg, Kind: kind, Details: stack}, p.Name, c.Now()})
+	v := record.Verdict{Summary: msg, Kind: kind, Details: stack}
+	c.panics = append(c.panics, recoveredPanic{verdict: v, peer: p.Name, at: c.Now()})
 }
 
-// reportPanics records the panics since the last call. It reports whether there were any.
+// reportPanics records the panics since the last call. It reports whether any fails the run.
 func (c *Crew) reportPanics() bool {
 	c.mu.Lock()
-	panics := c.panics
+	var panics []recoveredPanic
+	for _, p := range c.panics {
+		if p.inHandler && !c.handlerPanicsFail {
+			c.warn(p.warning())
+		} else {
+			panics = append(panics, p)
+		}
+	}
 	c.panics = nil
 	c.mu.Unlock()
 	peers := phrase.Each(panics, func(p recoveredPanic) string { return p.peer })

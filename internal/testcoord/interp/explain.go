@@ -12,6 +12,7 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/program"
 )
 
 // This file builds the explanation that a report shows below a failed step or invariant: the faults
@@ -126,10 +127,20 @@ func (c *Coordinator) explain(fail failureInfo, peers []string) record.Explanati
 
 // failureLog collects the log lines that may explain a failure.
 func (c *Coordinator) failureLog(run *record.Run, failure record.Explanation) (log record.FailureLog) {
-	logged := slices.DeleteFunc(c.LoggedErrors(run.Peers, 0, failure.Moment), c.isRecoveredPanic)
+	latest, faults := c.latestLines(), run.FaultsBefore(failure.Moment)
+	logged := slices.DeleteFunc(record.LoggedErrors(latest, run.Peers, 0, failure.Moment), c.isRecoveredPanic)
 	log.AtFailed = record.LoggedErrors(logged, failure.Peers, 0, failure.Moment)
-	if faults := run.FaultsBefore(failure.Moment); len(faults) > 0 {
+	if len(faults) > 0 {
 		log.SinceFault = record.LoggedErrors(logged, run.Peers, faults[0].From, failure.Moment)
+	}
+	for _, e := range run.UnleveledLines(latest, failure.Moment) {
+		switch {
+		case c.suite.Program.Kind == program.Own: // its log has levels, and the rest is console output
+		case slices.Contains(failure.Peers, e.GetNode()):
+			log.Unleveled = append(log.Unleveled, e)
+		case len(faults) > 0 && e.At >= faults[0].From:
+			log.OthersUnleveled = append(log.OthersUnleveled, e)
+		}
 	}
 	if failure.Evidence == nil || failure.Evidence.Value == "" {
 		return log
@@ -146,11 +157,17 @@ func (c *Coordinator) failureLog(run *record.Run, failure record.Explanation) (l
 
 // LoggedErrors returns the errors that some peers have logged between two times.
 func (c *Coordinator) LoggedErrors(peers []string, from, to time.Duration) []record.Event {
+	return record.LoggedErrors(c.latestLines(), peers, from, to)
+}
+
+// latestLines returns events that include each peer's latest errors and lines without a level. Only
+// a simulation knows which lines went to standard error, and leaves out the others.
+func (c *Coordinator) latestLines() []record.Event {
 	if c.SearchLogs != nil {
-		return record.LoggedErrors(c.SearchLogs(""), peers, from, to)
+		return c.SearchLogs("")
 	}
 	pending, _ := c.PendingLines()
-	return record.LoggedErrors(slices.Concat(c.Record().Events, pending), peers, from, to)
+	return slices.Concat(c.Record().Events, pending)
 }
 
 // isRecoveredPanic reports whether a log line is about a panic that the run reports with its stack

@@ -121,3 +121,15 @@ func (s *Suite) InjectableKinds() []chaos.Kind {
 		return !s.parser.canInject(k) || s.parser.lacksPeersFor(k)
 	})
 }
+
+// MoveHint says how to leave out the moves that chaos injects as part of a set of faults. It returns
+// "" if the suite has none, because it moves no peer or asks for that by name.
+func (s *Suite) MoveHint() string {
+	for _, step := range s.Chaos {
+		a, ok := step.Action.(*Chaos)
+		if ok && !a.Skipped && slices.Contains(a.Kinds, chaos.Move) && !slices.Contains(a.Named, chaos.Move) {
+			return `if your peers keep their addresses in production, add "!move" to "lab chaos"`
+		}
+	}
+	return ""
+}

@@ -69,3 +69,17 @@ func TestUsualKeepsANamedKind(t *testing.T) {
 		}
 	}
 }
+
+func TestMoveHintOnlyWhereItApplies(t *testing.T) {
+	t.Parallel()
+	for kinds, want := range map[string]bool{"cloud": true, "cloud !move": false, "usual": false, "cloud,move": false} {
+		src := "peers alice bob\nlab chaos " + kinds + " for 9s"
+		s, err := Parse("x.lab", []byte(src), Options{Table: table(), Runners: runners})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := s.MoveHint(); strings.Contains(got, "!move") != want {
+			t.Errorf("%s: got %q, want a hint: %t", kinds, got, want)
+		}
+	}
+}
