@@ -176,3 +176,14 @@ func TestWrongSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestCutCommandsThatPassedAreAvailable(t *testing.T) {
+	t.Parallel()
+	h := &history{ops: []*operation{
+		{Operation: record.Operation{Outcome: record.OutcomeUnknown, PassedButCut: true}},
+		{Operation: record.Operation{Outcome: record.OutcomeUnknown}},
+	}}
+	if got := h.successRate(); got != 0.5 {
+		t.Errorf("got %v, want 0.5", got)
+	}
+}
