@@ -66,9 +66,9 @@ func (s *store) execute(r request) object {
 	if s.has("errors-b") && r.Via == "b" || refusesWrites && isWrite(r.Body) || s.nth("sporadic")%5 == 1 {
 		return refusal(unavailable)
 	}
-	d := newData()
+	d, empty := newData(), r.Via == "a" && r.Body["type"] == "read" && s.nth("gap")%2 == 1
 	for _, w := range s.log {
-		if !s.hides(w, r) {
+		if !empty && !s.hides(w, r) {
 			d.apply(w.body)
 		}
 	}
@@ -99,8 +99,6 @@ func (s *store) hides(w write, r request) bool {
 		return w.at.Before(s.onset)
 	case s.has("lose-late"): // after the first final read, but within the recovery
 		return time.Since(s.onset) > 2500*time.Millisecond
-	case s.has("gap"): // a peer has shown these values before, and does so again
-		return time.Since(s.onset) > 300*time.Millisecond && time.Since(s.onset) < 700*time.Millisecond
 	case s.has("forget"):
 		return true
 	case s.has("stale"):
