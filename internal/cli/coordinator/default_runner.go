@@ -2,7 +2,6 @@ package coordinator
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -33,7 +32,7 @@ func impliesSim(flags *pflag.FlagSet) bool {
 
 // leavesRunnerOpen reports whether no flag chooses a runner or an engine.
 func leavesRunnerOpen(flags *pflag.FlagSet) bool {
-	return !slices.ContainsFunc([]string{"runner", "netns", "fast", "guest"}, flags.Changed)
+	return !slices.ContainsFunc([]string{"runner", "netns", "fast", "guest", "pods"}, flags.Changed)
 }
 
 // applySuiteDefault sets --fast if that is the default of the suite in file, and no flag overrides
@@ -108,8 +107,7 @@ func (f *runFlags) checkDefaultRunners(suites []*suite.Suite) error {
 		}
 		err := r.Check(&f.Setup)
 		if err != nil && s.Fast && (f.ListenSet || f.ByHand != "") {
-			const text = "%s is simulated by default; for real peers, add --runner %s"
-			err = errors.Join(err, fmt.Errorf(text, phrase.Clean(s.File), defaultRunner))
+			err = fmt.Errorf("%s is simulated by default; for real peers, choose a --runner: %w", phrase.Clean(s.File), err)
 		}
 		if err != nil {
 			return cmdline.UsageError(err)

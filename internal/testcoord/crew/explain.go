@@ -99,6 +99,6 @@ func (c *Crew) reportProblem(f record.Verdict, at time.Duration, peers ...string
 		}
 	}
 	p := record.Problem{Text: f.Summary, FailureKind: f.Kind, Details: f.Details, At: at, Explanation: c.Facts(run, at, peers)}
-	p.Hint = cmp.Or(p.Hint, c.MissingFileHint(peers, f.Summary+"\n"+strings.Join(f.Details, "\n")))
+	p.Hint = cmp.Or(c.MissingFileHint(peers, f.Summary+"\n"+strings.Join(f.Details, "\n")), p.Hint)
 	c.opt.Book.Write(record.Change{Problem: &p})
 }

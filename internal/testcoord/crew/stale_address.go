@@ -25,7 +25,8 @@ func (c *Crew) staleAddressHint(run *record.Run, moment time.Duration) string {
 		c.mu.Lock()
 		move := c.vacated[d.StaleAddr]
 		c.mu.Unlock()
-		if move == "" || c.Now()-d.StaleAgo < calm {
+		// A single dial soon after the faults may come from a cache that has expired since.
+		if move == "" || d.StaleAgo > (c.Now()-calm)/2 {
 			continue
 		}
 		hint := fmt.Sprintf("%s still connects to %s, the address before %s", name, d.StaleAddr, move)

@@ -49,7 +49,7 @@ func (f *stepRunner) end(ctx context.Context, err error) bool {
 			s.FailureKind = timeLimit
 		}
 		s.Explanation = f.coord.explain(f.failure, f.failedPeers())
-		s.Hint = cmp.Or(f.initHint(), s.Hint, f.coord.MissingFileHint(s.Peers, f.failureText()))
+		s.Hint = cmp.Or(f.initHint(), f.coord.MissingFileHint(s.Peers, f.failureText()), s.Hint)
 		s.Details = append(s.Details, f.waits()...)
 	}
 	f.write(record.Change{Step: s})

@@ -33,7 +33,10 @@ func init() {
 // edition turns the edition into settings. No other code knows its number.
 func (p *parser) edition(l words.Line) (any, error) {
 	if number := l.Words[1].Text; number != editionNumber {
-		const text = "unknown edition %q; update peerlab, or write %q"
+		text := "unknown edition %q; update peerlab, or write %q"
+		if number == "1" {
+			text = "unknown edition %q; for the earlier defaults, remove this line, or else write %q"
+		}
 		p.report(l, words.ErrorAt(l.Col(1), "", text, number, Edition))
 		p.unknownEdition, p.stopped = p.errs[len(p.errs)-1], true
 		return nil, nil
