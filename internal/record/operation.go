@@ -54,9 +54,9 @@ type Operation struct {
 	// Mistake is set if the peer rejected the line or its code. TimedOut is set if the command was
 	// cancelled. Neither is stored.
 	Mistake, TimedOut bool `json:"-"`
-	// PassedButCut is set if a program succeeded, but its result is not trusted because a fault cut
-	// one of its connections. It may have retried. This is not stored.
-	PassedButCut bool `json:"-"`
+	// ConnectionCut is set if a fault cut a connection of the command, so that its result is not
+	// trusted. PassedButCut is set if its program succeeded anyway, as after a retry. Neither is stored.
+	ConnectionCut, PassedButCut bool `json:"-"`
 }
 
 // Decided returns the operation with its Outcome set. If that is empty, it is derived from the

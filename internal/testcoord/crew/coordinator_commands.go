@@ -59,6 +59,7 @@ func (c *Crew) runAtCoordinator(k *call, line string) {
 			k.passedButCut, o = o.Err == nil, command.Outcome{Err: cut}
 			out.Reset()
 		}
+		k.connectionCut = errors.Is(o.Err, errCut)
 		k.cut = record.Cut{Output: o.Cut, Result: o.Cut}
 		k.addOutput(strings.ToValidUTF8(out.String(), "\ufffd"))
 		k.end, k.done = c.nextTimestamp(), &testcoordv1.Done{ResultJson: o.JSON, Usage: o.Usage(), NoEffect: command.NoEffect(o.Err)}

@@ -2,6 +2,7 @@ package crew
 
 import (
 	"context"
+	"errors"
 	"fmt"
 )
 
@@ -17,11 +18,13 @@ type Cuttable interface {
 	CutBy() string
 }
 
+var errCut = errors.New("the connection was cut")
+
 // CutError returns the error of a command whose connection a fault has cut, or nil. It leaves out
 // what had arrived, so that nobody takes that for the server's answer.
 func CutError(connOrProcess any) error {
 	if c, ok := connOrProcess.(Cuttable); ok && c.CutBy() != "" {
-		return fmt.Errorf("the connection was cut by %q", c.CutBy())
+		return fmt.Errorf("%w by %q", errCut, c.CutBy())
 	}
 	return nil
 }

@@ -45,6 +45,23 @@ func taking(d time.Duration) quirk {
 	}
 }
 
+type cutConnection struct{}
+
+func (cutConnection) CutBy() string { return "hangup 9%" }
+
+func cutOff(request) (any, error) { return nil, crew.CutError(cutConnection{}) }
+
+// limited rejects a request that follows the previous one within a second.
+func limited() quirk {
+	var previous atomic.Int64
+	return func(r request) (any, error) {
+		if now := time.Now().UnixNano(); now-previous.Swap(now) < int64(time.Second) {
+			return busy(r)
+		}
+		return r.do()
+	}
+}
+
 // demandCase is a suite that passes with "strict". want is the kind of its failure in edition 2, or
 // else its result. says is a part of its output.
 type demandCase struct {
@@ -87,13 +104,19 @@ func TestSteadyService(t *testing.T) {
 		"register":            {register, sporadic, "no-recovery", "did not serve 20 requests in a row"},
 		"beside a mild fault": {"lab latency 1ms / " + set, sporadic, "no-recovery", ""},
 		"sporadic hangs":      {set, func() quirk { return everyNth(19, taking(time.Hour)) }, "no-recovery", ""},
-		"a read-only peer":    {set, readOnly, "no-recovery", `add "serving any"`},
-		"serving any":         {set + " serving any", readOnly, held, ""},
-		"serving any, none":   {set + " serving any", sporadic, "no-recovery", ""},
-		"an excused peer":     {"lab partition carol | * / " + register, sporadicAtCarol, held, "carol (excused by"},
-		"all are excused":     {"lab latency 300ms / " + set, sporadic, "undecided", "no peer served 20 requests in a row"},
-		"a peer that is down": {"lab kill carol / " + register, sporadicAtCarol, held, ""},
-		"slow answers":        {set + " recovery 1s", func() quirk { return taking(3 * time.Second) }, held, ""},
+		"one key of several": {register, func() quirk {
+			return func(r request) (any, error) { return pick(r.args[0] == "k2", everyNth(2, busy), taking(0))(r) }
+		}, "no-recovery", ""},
+		"its own connections are cut":    {set, func() quirk { return everyNth(7, cutOff) }, held, ""},
+		"a fault cuts other connections": {"lab hangup 5% / " + set, sporadic, "undecided", `end "hangup 5%"`},
+		"a rate limit":                   {set + " rate 1", func() quirk { return between(5*time.Second, time.Hour, only("add", limited())) }, held, ""},
+		"a read-only peer":               {set, readOnly, "no-recovery", `add "serving any"`},
+		"serving any":                    {set + " serving any", readOnly, held, ""},
+		"serving any, none":              {set + " serving any", sporadic, "no-recovery", ""},
+		"an excused peer":                {"lab partition carol | * / " + register, sporadicAtCarol, held, "carol (excused by"},
+		"all are excused":                {"lab latency 300ms / " + set, sporadic, "undecided", "no peer served 20 requests in a row"},
+		"a peer that is down":            {"lab kill carol / " + register, sporadicAtCarol, held, ""},
+		"slow answers":                   {set + " recovery 1s", func() quirk { return taking(3 * time.Second) }, held, ""},
 		"a pool with 50 dead connections": {set, func() quirk {
 			return between(4*time.Second, time.Hour, everyNth(2, firstN(50, busy)))
 		}, held, ""},

@@ -142,7 +142,11 @@ func (r *keyReader) unread(line string) bool {
 	if asked := r.asked(line); len(asked) > 0 {
 		return nobodyAnswered(asked)
 	}
-	return slices.ContainsFunc(r.faults().Active(), func(f fault) bool { return f.Kind == event.Freeze })
+	run := r.lab.Record()
+	return slices.ContainsFunc(r.faults().Active(), func(f fault) bool {
+		hasRunCommands := func(o record.Operation) bool { return f.Hinders(o.Peer) }
+		return f.Kind == event.Freeze && slices.ContainsFunc(run.Operations, hasRunCommands)
+	})
 }
 
 // asked returns the latest read of a line at each peer.

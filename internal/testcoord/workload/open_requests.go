@@ -66,7 +66,7 @@ func (r *commandRun) checkOpenRequests(ctx context.Context, found record.Verdict
 	}
 	defer sleep.PauseTimeout(ctx)()
 	defer r.lab.Calm(ctx)()
-	for {
+	for ctx.Err() == nil {
 		r.awaitRepairs(ctx)
 		owed, excused, excuse := r.stillOpen()
 		if len(owed) == 0 {
@@ -77,7 +77,7 @@ func (r *commandRun) checkOpenRequests(ctx context.Context, found record.Verdict
 			return found
 		}
 		left := max(owed[0].Start, lastChange(r.faults())) + openRequestLimit - r.lab.Now()
-		if left <= 0 || ctx.Err() != nil {
+		if left <= 0 {
 			return openRequestVerdict(owed)
 		}
 		select {
@@ -86,6 +86,7 @@ func (r *commandRun) checkOpenRequests(ctx context.Context, found record.Verdict
 		case <-ctx.Done():
 		}
 	}
+	return found // the caller reports the end of ctx
 }
 
 // stillOpen returns the open requests that no fault excuses, oldest first. It also counts the others,

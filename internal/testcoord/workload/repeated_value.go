@@ -15,8 +15,8 @@ import (
 // readLate reads again at the end of the recovery time, because a queue may redeliver a job
 // long after it first took effect. In real time, it does so only if the suite has set "recovery".
 // The wait does not count toward the suite's timeout. It returns passed, the verdict so far, unless
-// values are lost by then, or faults keep a strict suite from reading. Only a strict suite needs
-// the values that may be late.
+// values are lost by then, or faults keep a strict suite from reading. A value that may be late
+// counts as lost only in a strict suite.
 func (w *commandSet) readLate(
 	ctx context.Context, passed record.Verdict, loadEnd time.Duration, mayBeLate func(trackedValue) bool,
 ) record.Verdict {

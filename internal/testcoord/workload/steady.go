@@ -8,6 +8,7 @@ import (
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -32,6 +33,7 @@ func (h *history) checkSteadyService(ctx context.Context, send sendFunc) {
 	if !h.SteadyService || failsAnyway || len(h.acknowledged()) == 0 {
 		return
 	}
+	defer sleep.PauseTimeout(ctx)()
 	defer func(before bool) { h.probing = before }(h.probing)
 	h.probing = true
 	first := len(h.ops)
@@ -70,16 +72,28 @@ func (h *history) attemptSeries(ctx context.Context, send sendFunc, before []*op
 
 // sendSeries returns the first request of a series that fails, or else the last one.
 func (h *history) sendSeries(ctx context.Context, send sendFunc, peer string) (last *operation) {
-	// Keep to the rate, which the service may limit, unless that takes longer than the load did.
-	requests := float64(seriesLength * len(h.Peers))
-	gap := time.Duration(min(1/h.Rate, h.Length.Seconds()/requests) * float64(time.Second))
-	for n := range seriesLength {
+	const mostCuts = 5 * seriesLength
+	for n, cuts := 0, 0; n < seriesLength; {
 		last = send(peer, n)
-		if !last.answered() || sleep.For(ctx, gap) != nil {
-			break
+		switch err := sleep.For(ctx, h.seriesGap()); {
+		case err != nil:
+			return last
+		case last.answered():
+			n++
+		case last.ConnectionCut && cuts < mostCuts: // that says nothing about the peer
+			cuts++
+		default:
+			return last
 		}
 	}
 	return last
+}
+
+// seriesGap returns the pause after each request of a series. It keeps to the rate, which the
+// service may limit, unless there are so many peers that this would take very long.
+func (h *history) seriesGap() time.Duration {
+	longest := max(h.Length, time.Minute).Seconds() / float64(seriesLength*len(h.Peers))
+	return time.Duration(min(1/h.Rate, longest) * float64(time.Second))
 }
 
 // unsteadyVerdict returns the failure for peers that have not served a series. failed has their
@@ -98,15 +112,22 @@ func (h *history) unsteadyVerdict(failed []*operation, othersServe bool, sent []
 	}
 	v := failedVerdict(noRecovery, help, details, "%s did not serve %d requests in a row", phrase.Ranges(peers), seriesLength)
 	v.Evidence = evidence(shown...)
+	// However mild such a fault is, a correct service may pass its errors on.
+	cuts := func(f fault) bool { return f.Network.Kind == network.Hangup || f.Network.Kind == network.Truncate }
+	if active := h.faults().Active(); slices.ContainsFunc(active, cuts) {
+		v.Result, v.Kind = record.Undecided, ""
+		v.Help = fmt.Sprintf("end %q before the workload ends", active[slices.IndexFunc(active, cuts)].Text)
+	}
 	return v
 }
 
-// writeOrRead is the sendFunc of a workload of commands. It alternates between writes and reads.
+// writeOrRead is the sendFunc of a workload of commands. It writes and reads each key in turn.
 func (r *commandRun) writeOrRead(ctx context.Context) sendFunc {
 	return func(peer string, n int) *operation {
-		o := r.load.read()
+		key := firstCommandKey + n/2%r.KeyCount()
+		o := r.load.read(key)
 		if n%2 == 0 {
-			o = r.load.store(firstCommandKey, r.newValue())
+			o = r.load.store(key, r.newValue())
 		}
 		o.Peer = peer
 		r.do(ctx, o)
