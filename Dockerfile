@@ -13,9 +13,10 @@ RUN go mod download
 COPY . .
 # The same build as `task build`, for any architecture.
 ARG TARGETOS TARGETARCH
-RUN go run ./internal/sim/guest/pack peerlab.example/peerlab/cmd/peerlab internal/sim/guest/guest.wasm.gz \
-    && CGO_ENABLED=0 GOOS=$TARGETOS GOARCH=$TARGETARCH \
-       go build -trimpath -tags peerlab_guest -ldflags='-s -w' -o /image/peerlab ./cmd/peerlab \
+RUN os=${TARGETOS:-$(go env GOOS)} arch=${TARGETARCH:-$(go env GOARCH)} \
+    && go run ./internal/sim/guest/pack /tmp "$os/$arch" \
+    && CGO_ENABLED=0 GOOS=$os GOARCH=$arch \
+       go build -trimpath -tags peerlab_guest -overlay "/tmp/${os}_$arch.json" -ldflags='-s -w' -o /image/peerlab ./cmd/peerlab \
     && mkdir -p -m 1777 /image/tmp \
     && mkdir -p /image/etc/ssl/certs \
     && cp /etc/ssl/certs/ca-certificates.crt /image/etc/ssl/certs/

@@ -15,7 +15,7 @@ tasks:
     cmd: go run ./cmd/peerlab run examples/first.lab
 
   build:
-    desc: Build bin/peerlab, with the guest of the simulation in it
+    desc: Build bin/peerlab, with the guests of the simulation in it
     cmd: tools/build
 
   release:

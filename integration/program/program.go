@@ -2,13 +2,11 @@
 package program
 
 import (
-	"fmt"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
-
-	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // Simulates is the tag for a program that can simulate with --guest in any directory.
@@ -39,7 +37,7 @@ func Static(t testing.TB, dir, path string, tags ...string) {
 	build(t, dir, path, tags, "CGO_ENABLED=0")
 }
 
-// Released builds peerlab as a release does: static, and with its guest, so that it simulates without Go.
+// Released builds peerlab as a release does: static, and with its guests, so that it simulates without Go.
 func Released(t testing.TB) string {
 	t.Helper()
 	root, err := filepath.Abs("../..")
@@ -47,14 +45,12 @@ func Released(t testing.TB) string {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	guest, overlay := filepath.Join(dir, "guest.wasm.gz"), filepath.Join(dir, "overlay.json")
-	pack := exec.Command("go", "run", "./internal/sim/guest/pack", "peerlab.example/peerlab/cmd/peerlab", guest)
+	pack := exec.Command("go", "run", "./internal/sim/guest/pack", dir, runtime.GOOS+"/"+runtime.GOARCH)
 	pack.Dir = root
 	if out, err := pack.CombinedOutput(); err != nil {
-		t.Fatalf("pack the guest: %v\n%s", err, out)
+		t.Fatalf("pack the guests: %v\n%s", err, out)
 	}
-	embedded := filepath.Join(root, "internal", "sim", "guest", "guest.wasm.gz")
-	testfile.Write(t, overlay, fmt.Sprintf(`{"Replace": {%q: %q}}`, embedded, guest))
+	overlay := filepath.Join(dir, runtime.GOOS+"_"+runtime.GOARCH+".json")
 	path := filepath.Join(dir, "peerlab")
 	build(t, filepath.Join(root, "cmd", "peerlab"), path, []string{Simulates}, "CGO_ENABLED=0", "GOFLAGS=-trimpath -overlay="+overlay)
 	return path

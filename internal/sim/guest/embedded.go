@@ -8,15 +8,8 @@ import "embed"
 // programs must build that code as a separate executable, the host.
 const complete = true
 
-// files has the compressed guest, that is, peerlab built as WebAssembly. `task build` creates it.
-// The pattern also matches guest.go, because "go mod vendor" fails if a pattern matches no file.
+// packed has WasmFile and NativeFile, if the build has supplied them. The pattern also matches this
+// file, because it must match at least one.
 //
-//go:embed guest.*
-var files embed.FS
-
-// embedded returns the compressed guest. It is empty if `task build` has not created it; then the guest
-// is built when it is first needed.
-func embedded() []byte {
-	packed, _ := files.ReadFile("guest.wasm.gz")
-	return packed
-}
+//go:embed embedded.*
+var packed embed.FS

@@ -59,7 +59,7 @@ func cacheOf(dir string) (Config, *strings.Builder) {
 func guestOf(t *testing.T, binary string) ([]byte, error) {
 	t.Helper()
 	c, _ := cacheOf(t.TempDir())
-	built, err := c.find(t.Context(), gobuild.ReadBinary(binary))
+	built, err := c.findWasm(t.Context(), gobuild.ReadBinary(binary))
 	if err != nil {
 		return nil, err
 	}

@@ -89,14 +89,14 @@ func TestPortTests(t *testing.T) {
 	s.Tests = true
 	testfile.Write(t, "main.go", "package main\n\nfunc main() {}\n")
 	testfile.Write(t, "main_test.go", "package main\n\nvar wrong int = \"\"\n")
-	_, err = moduleOf(t.Context(), s, ownTarget("", false))
+	_, err = buildBytes(t.Context(), s, ownTarget("", false))
 	if err == nil || !strings.Contains(err.Error(), "main_test.go:3") || !strings.Contains(err.Error(), "must build for GOOS=wasip1") {
 		t.Errorf("got %v, want main_test.go:3 and advice about GOOS=wasip1", err)
 	}
 	testfile.Write(t, "main.go", "package main\n\nfunc main() { run() }\n")
 	testfile.Write(t, "main_linux.go", "package main\n\nfunc run() {}\n")
 	testfile.Write(t, "main_test.go", "package main\n\nimport \"lib.example/lib\"\n\nfunc init() { lib.Print() }\n")
-	wasm, err := moduleOf(t.Context(), s, ownTarget("", false))
+	wasm, err := buildBytes(t.Context(), s, ownTarget("", false))
 	wantTexts(t, wasm, err, "a package without files")
 }
 
@@ -106,7 +106,7 @@ func TestPortRemembers(t *testing.T) {
 	publish(t, useProxy(t), "lib.example/lib", library)
 	cache, dir := t.TempDir(), withLibrary(t)
 	build := func(dir string) ([]byte, error) {
-		return moduleOf(t.Context(), gobuild.Source{Dir: dir, Package: "."}, wasmTarget(cache, programsAdvice))
+		return buildBytes(t.Context(), gobuild.Source{Dir: dir, Package: "."}, wasmTarget(cache, programsAdvice))
 	}
 	first, err := build(dir)
 	wantPorted(t, first, err)

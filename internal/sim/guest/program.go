@@ -76,7 +76,7 @@ func BuildNear(ctx context.Context, file string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	wasm, err := moduleOf(ctx, s, wasmTarget("", programsAdvice))
+	wasm, err := buildBytes(ctx, s, wasmTarget("", programsAdvice))
 	if err != nil {
 		return nil, fmt.Errorf("build %s for the simulation: %w", file, err)
 	}
@@ -89,19 +89,30 @@ func BuildNear(ctx context.Context, file string) ([]byte, error) {
 func Build(ctx context.Context, program string) (wasm []byte, err error) {
 	s, err := gobuild.Self().Source(ctx, program)
 	if err == nil {
-		wasm, err = moduleOf(ctx, s, ownTarget("", true))
+		wasm, err = buildBytes(ctx, s, ownTarget("", true))
 	}
 	return wasm, cannotBuild("guest", err)
 }
 
-// moduleOf builds a source in a temporary directory, and returns the WebAssembly module.
-func moduleOf(ctx context.Context, s gobuild.Source, t gobuild.Target) ([]byte, error) {
+// BuildNative is like Build, but returns the guest for native machines. It works on any system.
+func BuildNative(ctx context.Context, program string) ([]byte, error) {
+	s, err := gobuild.Self().Source(ctx, program)
+	if err != nil {
+		return nil, err
+	}
+	t := NativeTarget("-buildvcs=auto") // its peers report the version of the release
+	t.OS, t.Arch, t.Tags = "linux", "amd64", t.Tags+","+ownTags
+	return buildBytes(ctx, s, t)
+}
+
+// buildBytes builds a source in a temporary directory, and returns the program.
+func buildBytes(ctx context.Context, s gobuild.Source, t gobuild.Target) ([]byte, error) {
 	tmp, err := os.MkdirTemp("", "peerlab-guest-")
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = os.RemoveAll(tmp) }()
-	file := filepath.Join(tmp, "guest.wasm")
+	file := filepath.Join(tmp, "guest")
 	if err := (gobuild.Builder{}).Build(ctx, s, t, file); err != nil {
 		return nil, err
 	}
