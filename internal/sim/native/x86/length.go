@@ -1,5 +1,7 @@
 package x86
 
+import "strings"
+
 // This file finds the lengths of instructions. Package golang.org/x/arch/x86/x86asm does not suffice, because
 // it lacks RDSEED, RDPID, ADCX, and ENDBR64, with which most functions of some distributions begin.
 
@@ -41,13 +43,18 @@ type prefixes struct {
 	shortAddress bool
 	repeat       bool
 	rex          byte
+	segment      byte // prefixFS, prefixGS or 0; the other segments begin at address 0
 }
+
+const prefixFS, prefixGS = 0x64, 0x65
 
 func (w *codeWindow) prefixes() prefixes {
 	p := prefixes{operandSize: 4}
 	for ; p.length < MaxLength && oneByteMap[w[p.length]] == 'p'; p.length++ {
 		p.rex = 0 // REX counts only as the last prefix
 		switch w[p.length] {
+		case prefixFS, prefixGS:
+			p.segment = w[p.length]
 		case 0x66:
 			p.operandSize = 2
 		case 0x67:
@@ -67,9 +74,18 @@ func (w *codeWindow) prefixes() prefixes {
 	return p
 }
 
-// opcode returns the letter for the opcode at an index, and the index of what follows. 0xc5 and
-// 0xc4 begin a VEX prefix, and 0x62 an EVEX prefix, which select the opcode map.
-func (w *codeWindow) opcode(at int) (letter byte, next int) {
+// These bytes begin a VEX prefix of two or three bytes, and an EVEX prefix.
+const vex2, vex3, evex = 0xc5, 0xc4, 0x62
+
+// opcode describes the opcode of an instruction.
+type opcode struct {
+	table, value byte // table is the number of its opcode map; that of oneByteMap is 0
+	letter       byte
+	end          int // the index of what follows
+}
+
+// opcode decodes the opcode at an index. A VEX or EVEX prefix counts as a part of it.
+func (w *codeWindow) opcode(at int) opcode {
 	var table byte
 	switch first, second := w[at], w[at+1]; {
 	case first == escape && second == 0x38:
@@ -78,27 +94,30 @@ func (w *codeWindow) opcode(at int) (letter byte, next int) {
 		table, at = 3, at+2
 	case first == escape:
 		table, at = 1, at+1
-	case first == 0xc5:
+	case first == vex2:
 		table, at = 1, at+2
-	case first == 0xc4:
+	case first == vex3:
 		table, at = second&0x1f, at+3
-	case first == 0x62:
+	case first == evex:
 		table, at = second&7, at+4
 	case first == 0x8f && second&0x38 != 0: // AMD's XOP
-		return 'x', at
+		return opcode{letter: 'x'}
 	default:
-		return oneByteMap[first], at + 1
+		return opcode{value: first, letter: oneByteMap[first], end: at + 1}
 	}
+	o := opcode{table: table, value: w[at], letter: 'x', end: at + 1}
 	switch table {
 	case 1:
-		return twoByteMap[w[at]], at + 1
+		o.letter = twoByteMap[o.value]
 	case 2, 5, 6:
-		return 'm', at + 1
+		o.letter = 'm'
 	case 3:
-		return 'B', at + 1
+		o.letter = 'B'
 	}
-	return 'x', at
+	return o
 }
+
+func (o opcode) hasModRM() bool { return strings.IndexByte("mBZtT", o.letter) >= 0 }
 
 // modRM returns the length of the ModRM byte at an index, with its SIB byte and displacement.
 func (w *codeWindow) modRM(at int) int {
@@ -120,14 +139,15 @@ func length(code []byte) int {
 	var w codeWindow
 	copy(w[:], code)
 	p := w.prefixes()
-	letter, n := w.opcode(p.length)
+	o := w.opcode(p.length)
+	letter, n := o.letter, o.end
 	if isTest := w[n]&0x30 == 0; !isTest && (letter == 't' || letter == 'T') {
 		letter = 'm'
 	}
-	switch letter {
-	case 'x', 'p':
+	if letter == 'x' || letter == 'p' {
 		return 0
-	case 'm', 'B', 'Z', 't', 'T':
+	}
+	if o.hasModRM() {
 		n += w.modRM(n)
 	}
 	n += p.immediate(letter)
