@@ -12,13 +12,13 @@ import (
 
 // This file detects a simulated program in an endless loop. Only one process runs at a time, and
 // nothing preempts it, so such a loop stops the whole world. Another goroutine notices that no
-// process has been resumed for a while, and samples the stack of the one that runs.
+// process has made progress for a while, and samples the stack of the one that runs.
 
 // progressMonitor lets other goroutines see whether a world and its forks make progress. Only one of these
 // worlds runs at a time.
 type progressMonitor struct {
-	resumes atomic.Uint64
-	seen    atomic.Uint64                  // the value of resumes at the latest call of Progress
+	steps   atomic.Uint64
+	seen    atomic.Uint64                  // the value of steps at the latest call of Progress
 	running atomic.Pointer[runningProcess] // nil if no process runs
 }
 
@@ -33,11 +33,15 @@ type runningProcess struct {
 
 // begin counts as progress, and notes that a process runs from now on.
 func (s *progressMonitor) begin(p *Process) {
-	s.resumes.Add(1)
+	s.steps.Add(1)
 	s.running.Store(&runningProcess{name: p.Machine.Name, instance: p.instance, allowance: p.allowance()})
 }
 
 func (s *progressMonitor) end() { s.running.Store(nil) }
+
+// NoteProgress tells Progress that the running process has spent virtual time, and so will pause.
+// That can take many steps, and a program may compute for long before each.
+func (p *Process) NoteProgress() { p.world.progress.steps.Add(1) }
 
 // Unwatched calls f, which does work of the simulation itself, such as compiling. Meanwhile, the
 // process does not count as running, so a slow f is not taken for an endless loop.
@@ -64,14 +68,14 @@ type Loop struct {
 	Machine, Program string
 }
 
-// Progress returns how often processes have begun to run. If that number stays the same for long
-// while a process runs, its program is in an endless loop. Such a loop stops the virtual time, and
-// only the end of the worker interrupts it.
+// Progress returns how often processes have begun to run or called NoteProgress. If that number
+// stays the same for long while a process runs, its program is in an endless loop. Such a loop stops
+// the virtual time, and only the end of the worker interrupts it.
 //
 // loop describes the running process, in case the caller decides that it hangs. It is zero if no
 // process runs.
 func (w *World) Progress() (steps uint64, loop Loop) {
-	steps = w.progress.resumes.Load()
+	steps = w.progress.steps.Load()
 	noProgress := w.progress.seen.Swap(steps) == steps
 	r := w.progress.running.Load()
 	if r == nil {
