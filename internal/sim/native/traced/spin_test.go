@@ -34,7 +34,7 @@ func wantTwice(t *testing.T, want, program string, args ...string) {
 func TestBusyWaitsEnd(t *testing.T) {
 	t.Parallel()
 	program := compile(t, "testdata/spins/spin.c", "-O1")
-	for _, mode := range []string{"signal", "flag", "lock", "yield", "clock", "counter"} {
+	for _, mode := range []string{"signal", "flag", "lock", "yield", "clock", "counter", "frames", "bit"} {
 		t.Run(mode, func(t *testing.T) { wantTwice(t, "waited\n", program, "/program", mode) })
 	}
 }
@@ -42,8 +42,44 @@ func TestBusyWaitsEnd(t *testing.T) {
 func TestCountingLoopTakesNoTime(t *testing.T) {
 	t.Parallel()
 	program := compile(t, "testdata/spins/spin.c", "-O1")
-	for _, mode := range []string{"memory", "vector"} {
+	for _, mode := range []string{"memory", "thread", "anywhere", "vector"} {
 		t.Run(mode, func(t *testing.T) { wantTwice(t, "computed\n", program, "/program", mode) })
+	}
+}
+
+func TestCheckForSpinReadsOnlyPagesNearItsOperands(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, 1, compile(t, "testdata/spins/spin.c", "-O1"))
+	p := l.start("/program", "lock")
+	l.want(t, 10*time.Millisecond, "")
+	s := stepper{thread: tracedProcess(p).threads[0]}
+	s.real.getRegs(&s.now)
+	w := memoryWatch{thread: s.thread, hashes: map[uint64]uint64{}}
+	for range 100 {
+		w.beforeInstruction(&s.now)
+		if !s.step() {
+			t.Fatal("the thread does not spin")
+		}
+	}
+	const most = 6 // two each for the stack, the variables and the addresses of functions
+	if got := len(w.hashes); got > most {
+		t.Errorf("got %d pages, want at most %d", got, most)
+	}
+}
+
+func TestTimedWorkIsNoBusyWait(t *testing.T) {
+	t.Parallel()
+	wantTwice(t, "worked\n", compile(t, "testdata/spins/spin.c", "-O1"), "/program", "timed")
+}
+
+// A program may compute for seconds before each call, and many calls fit between two pauses.
+func TestEachCallIsProgress(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, 1, compile(t, "testdata/spins/spin.c", "-O1"))
+	l.start("/program", "calls")
+	l.want(t, time.Second, "")
+	if steps, _ := l.Progress(); steps < 1000 {
+		t.Errorf("got %d steps for 1000 calls", steps)
 	}
 }
 

@@ -222,6 +222,23 @@ func TestWallClockEndsAWait(t *testing.T) {
 	l.want(t, time.Second, "late\n")
 }
 
+// A preload from after the constructors would be cheaper, but they read some things without a system call.
+func TestConstructorsRunAtEachStart(t *testing.T) {
+	t.Parallel()
+	library := compile(t, "testdata/constructor.c", "-DLIBRARY", "-shared", "-fPIC")
+	program := compile(t, "testdata/constructor.c", "-Wl,--no-as-needed", library)
+	l := newLab(t, 1, program, machine.Mount{Path: library, From: library})
+	l.shell("for i in a b c d; do /program $i; done")
+	seen := map[string]bool{}
+	words := strings.Fields(l.after(t, time.Second))
+	for _, word := range words {
+		seen[word] = true
+	}
+	if len(seen) != 4*4 {
+		t.Errorf("got %q, want four different values from each of four starts", words)
+	}
+}
+
 // TestPreload checks that each start has its own arguments, ID and random bytes, also when it skips the loader.
 func TestPreload(t *testing.T) {
 	t.Parallel()
