@@ -61,7 +61,7 @@ int main(int count, char **args) {
 
 	IN("timed") {
 		for (int i = 0; i < 2000; i++) time_work(2);
-		return puts(microseconds() - computes < 200000 ? "worked" : "WRONG") < 0;
+		return puts(microseconds() - computes < 50000 ? "worked" : "WRONG") < 0;
 	}
 	IN("calls") {
 		for (int i = 0; i < 1000; i++) getppid();
