@@ -253,6 +253,10 @@ var trials = []trial{
 		alice call socket-ended
 		lab heal
 		alice call socket-dial-bob
+		lab handshake cut 100% bob -> alice
+		! alice call socket-echo
+		lab heal
+		alice call socket-dial-bob
 		lab fragment 100%
 		! alice call socket-echo`},
 	{suite.CanMove, "", `MOVES

@@ -38,6 +38,7 @@ var faults = []fault{
 	{kind: chaos.Hangup, line: "hangup 1% @ <-> *", effect: mild},
 	{kind: chaos.Fragment, line: "fragment 100% @ <-> *", effect: mild},
 	{kind: chaos.Truncate, line: "truncate 1% @ <-> *", effect: mild},
+	{kind: chaos.Handshake, line: "handshake cut 1% @ <-> *", effect: mild},
 	{kind: chaos.Slow, line: "disk @ slow 1ms", effect: mild},
 	{kind: chaos.Clock, line: "clock @ +1ms", effect: mild},
 

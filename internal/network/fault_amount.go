@@ -23,13 +23,22 @@ func (p *faultParser) amount() {
 	case Bandwidth:
 		p.fault.BytesPerSecond = p.bandwidth(p.nextAmount("how much bandwidth"))
 	case DNS:
-		if effect := p.next(`"fail" or "hang"`); effect == "hang" {
-			p.fault.Delay = DNSHang
-		} else if effect != "fail" {
-			p.failChoice([]string{"fail", "hang"}, `expected "fail" or "hang", not %q`, effect)
-		}
+		p.effect()
+	case Handshake:
+		p.effect()
+		p.percentage(p.nextAmount("how many replies"))
 	case Loss, Duplicate, Reorder, Hangup, Fragment, Truncate:
 		p.percentage(p.nextAmount("how much " + string(p.fault.Kind)))
+	}
+}
+
+// effect parses the keyword that says whether a fault hangs.
+func (p *faultParser) effect() {
+	fail := failWords[p.fault.Kind]
+	if effect := p.next(`"` + fail + `" or "hang"`); effect == "hang" {
+		p.fault.Delay = Hang
+	} else if effect != fail {
+		p.failChoice([]string{fail, "hang"}, `expected %q or "hang", not %q`, fail, effect)
 	}
 }
 

@@ -39,6 +39,7 @@ var severities = map[string]func(Episode) severity{
 	string(network.Loss):        byPercentLost,
 	string(network.Hangup):      byPercentLost,
 	string(network.Truncate):    byPercentLost,
+	string(network.Handshake):   byPercentLost,
 	string(network.DNS):         atAnySize(blocking),
 	string(network.Fragment):    atAnySize(mild),
 	string(network.Duplicate):   atAnySize(mild),

@@ -2,7 +2,7 @@ package machine
 
 import "cmp"
 
-// A fault cuts a connection if it ends it early: network.Hangup, network.Truncate or network.Reset.
+// A fault cuts a connection if it ends it early, as network.Hangup and network.Truncate do.
 // The program may not notice, because a truncated stream ends like a complete one. So the world
 // remembers which connections were cut, and whose they were.
 
@@ -12,6 +12,14 @@ func (s *Socket) noteCut(fault string) {
 		first := end.process.first
 		end.cutBy, first.cutBy = cmp.Or(end.cutBy, fault), cmp.Or(first.cutBy, fault)
 	}
+}
+
+// noteDropped is like noteCut, for a fault that also drops data from this end.
+func (s *Socket) noteDropped(fault string) {
+	w := s.machine.world
+	w.faultHit[fault] = true
+	s.noteCut(fault)
+	w.traceDelivery(Delivery{What: Dropped, From: s.local, To: s.other.local, Fault: fault})
 }
 
 // CutBy returns the first fault that has cut a connection of any process in the tree of p, or "".

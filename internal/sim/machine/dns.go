@@ -63,7 +63,7 @@ func (m *Machine) LookUp(of netip.Addr) (fault string, hangs bool) {
 	for _, r := range m.dnsFaults(of) {
 		m.world.faultHit[r.ID] = true
 		if !hangs {
-			fault, hangs = r.ID, r.Delay == network.DNSHang
+			fault, hangs = r.ID, r.Delay == network.Hang
 		}
 	}
 	return fault, hangs

@@ -22,28 +22,39 @@ const (
 	edgeBytes = 8
 )
 
-// fragmentState belongs to the receiving end. While it withholds data, an event is due at pieceAt.
+// fragmentState belongs to the receiving end. While it withholds data, an event is due at pieceAt,
+// unless the data hangs.
 type fragmentState struct {
 	withheld    []byte // follows stream.in
 	withheldFIN bool   // the end of the stream follows withheld
 	splitBy     string // the ID of the fault
+	hungBy      string // the ID of a network.Handshake that withholds all data until it ends
 	cutsLeft    int
 	pieceAt     int64
 }
 
-// pickFault returns the ID of a fault of some kind that hits the data from this end, or "".
-func (s *Socket) pickFault(kind network.FaultKind) string {
-	w := s.machine.world
-	for _, r := range w.faults {
-		if r.Kind != kind || s.atCoordinator() || s.other.atCoordinator() {
-			continue
-		}
-		p := w.path(s.local.Addr(), s.remote.Addr(), s.channel())
-		if hasFault(p, r.ID) && s.faultRandom(r.ID).Float64() < r.Percent/100 {
-			return r.ID
+// pickRule returns a fault of some kind that hits the data from this end.
+func (s *Socket) pickRule(kind network.FaultKind) (r network.Fault, hit bool) {
+	for _, r := range s.machine.world.faults {
+		if r.Kind == kind && s.hasFault(r.ID) && s.faultRandom(r.ID).Float64() < r.Percent/100 {
+			return r, true
 		}
 	}
-	return ""
+	return r, false
+}
+
+// pickFault is like pickRule, but returns the ID of the fault, or "".
+func (s *Socket) pickFault(kind network.FaultKind) string {
+	r, _ := s.pickRule(kind)
+	return r.ID
+}
+
+// hasFault reports whether a fault applies to the data from this end.
+func (s *Socket) hasFault(id string) bool {
+	if s.atCoordinator() || s.other.atCoordinator() {
+		return false
+	}
+	return hasFault(s.machine.world.path(s.local.Addr(), s.remote.Addr(), s.channel()), id)
 }
 
 // atCoordinator reports whether the coordinator has this socket on its own machine. One that it has
@@ -69,7 +80,7 @@ func pickCut(random *rand.Rand, size int) int {
 
 // receiveData passes data that has arrived to the program, unless a fault withholds it.
 func (s *Socket) receiveData(b []byte) {
-	if len(s.withheld) > 0 {
+	if len(s.withheld) > 0 || s.hungBy != "" {
 		s.withheld = append(s.withheld, b...)
 		return
 	}
@@ -86,7 +97,7 @@ func (s *Socket) receiveData(b []byte) {
 
 // schedulePiece sets the time of the next piece, if there is one.
 func (s *Socket) schedulePiece(after time.Duration) {
-	if w := s.machine.world; len(s.withheld) > 0 {
+	if w := s.machine.world; len(s.withheld) > 0 && s.hungBy == "" {
 		s.pieceAt = w.now + int64(after)
 		w.schedule(s.pieceAt, event{kind: nextPiece, socket: s})
 	}
@@ -95,7 +106,7 @@ func (s *Socket) schedulePiece(after time.Duration) {
 // releasePiece handles the event nextPiece that was scheduled for some time.
 func (s *Socket) releasePiece(at int64) {
 	switch {
-	case at != s.pieceAt: // a read has changed the time
+	case at != s.pieceAt, s.hungBy != "": // a read has changed the time
 		return
 	case s.cutsLeft == 0 || len(s.withheld) < 2:
 		s.releaseAll()

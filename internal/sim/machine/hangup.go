@@ -30,9 +30,7 @@ func (s *Socket) losesReply(n int) bool {
 			continue
 		}
 		if w.transit.Chance(p.From, p.To, r.ID, r.Percent/100) {
-			w.faultHit[r.ID] = true
-			s.noteCut(r.ID)
-			w.traceDelivery(Delivery{What: Dropped, From: s.local, To: s.other.local, Fault: r.ID})
+			s.noteDropped(r.ID)
 			return true
 		}
 		s.spared = continues

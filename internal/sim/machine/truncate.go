@@ -31,11 +31,14 @@ func (s *Socket) truncates(n int) bool {
 	if id == "" {
 		return false
 	}
-	w := s.machine.world
-	w.faultHit[id] = true
-	s.noteCut(id)
-	w.traceDelivery(Delivery{What: Dropped, From: s.local, To: s.other.local, Fault: id})
-	part := s.out[:pickCut(s.faultRandom(id), size)]
+	s.truncate(id, pickCut(s.faultRandom(id), size))
+	return true
+}
+
+// truncate delivers n bytes of this end, and gives both ends a FIN, because of a fault.
+func (s *Socket) truncate(id string, n int) {
+	s.noteDropped(id)
+	part := s.out[:n]
 	s.other.receiveData(part)
 	s.unread += len(part)
 	for _, end := range []*Socket{s, s.other} {
@@ -44,7 +47,6 @@ func (s *Socket) truncates(n int) bool {
 		end.receiveFIN()
 		end.wakeHolders()
 	}
-	return true
 }
 
 // sendToNobody handles the arrival of what this end has sent after a truncation. Data is answered

@@ -19,6 +19,8 @@ var idleWarnings = map[network.FaultKind]string{
 		"and programs may cache addresses",
 	network.Fragment: "no data was split; the fault needs TCP traffic between peers while it lasts",
 	network.Truncate: "no message was truncated; the fault needs TCP traffic between peers while it lasts",
+	network.Handshake: "no connection was hit; the fault needs TCP connections between peers while it lasts, " +
+		"and its arrow points from the server to its caller",
 }
 
 // watchedLines collects the lines with such faults. One whose arrow points the wrong way does

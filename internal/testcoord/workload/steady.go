@@ -113,7 +113,8 @@ func (h *history) unsteadyVerdict(failed []*operation, othersServe bool, sent []
 	v := failedVerdict(noRecovery, help, details, "%s did not serve %d requests in a row", phrase.Ranges(peers), seriesLength)
 	v.Evidence = evidence(shown...)
 	// However mild such a fault is, a correct service may pass its errors on.
-	cuts := func(f fault) bool { return f.Network.Kind == network.Hangup || f.Network.Kind == network.Truncate }
+	cutting := []network.FaultKind{network.Hangup, network.Truncate, network.Handshake}
+	cuts := func(f fault) bool { return slices.Contains(cutting, f.Network.Kind) }
 	if active := h.faults().Active(); slices.ContainsFunc(active, cuts) {
 		v.Result, v.Kind = record.Undecided, ""
 		v.Help = fmt.Sprintf("end %q before the workload ends", active[slices.IndexFunc(active, cuts)].Text)

@@ -1,0 +1,90 @@
+package machine
+
+import (
+	"slices"
+
+	"peerlab.example/peerlab/internal/network"
+)
+
+// This file implements network.Handshake. A client sets up a connection with its first few requests,
+// such as a login, and often handles their failures in code of its own. Pools keep their connections,
+// so the fault first resets the open ones.
+
+// handshakeReplies is how many replies of a connection the fault can hit. That covers TLS and a login.
+const handshakeReplies = 4
+
+// handshakeState belongs to the end that has accepted a connection.
+type handshakeState struct {
+	replies  int  // how many have begun to arrive
+	replying bool // no request has arrived since the latest one began
+}
+
+// beginHandshakeFault resets the connections that a new fault selects.
+func (w *World) beginHandshakeFault(id string) {
+	for _, s := range w.openSockets() {
+		selected := s.accepted && s.resettable() && s.other.resettable() && s.hasFault(id)
+		if selected {
+			w.faultHit[id] = true
+			s.noteCut(id)
+			s.reset()
+		}
+	}
+}
+
+// endHandshakeFault delivers the replies that a fault has withheld.
+func (w *World) endHandshakeFault(id string) {
+	for _, s := range w.openSockets() {
+		if s.hungBy == id {
+			s.releaseAll()
+			s.wakeHolders()
+		}
+	}
+}
+
+// applyHandshakeFaults begins and ends these faults. before has the faults from before the change.
+func (w *World) applyHandshakeFaults(before []network.Fault) {
+	onlyIn := func(some, others []network.Fault) (ids []string) {
+		for _, r := range some {
+			if r.Kind == network.Handshake && !slices.ContainsFunc(others, func(o network.Fault) bool { return o.ID == r.ID }) {
+				ids = append(ids, r.ID)
+			}
+		}
+		return ids
+	}
+	for _, id := range onlyIn(before, w.faults) {
+		w.endHandshakeFault(id)
+	}
+	for _, id := range onlyIn(w.faults, before) {
+		w.beginHandshakeFault(id)
+	}
+}
+
+// breaksHandshake decides whether a fault hits the data of this end that is about to arrive. It
+// reports whether it has cut the connection. If the reply hangs instead, the other end withholds it.
+func (s *Socket) breaksHandshake() (cut bool) {
+	if !s.accepted {
+		s.other.replying = false
+		return false
+	}
+	if s.replying || s.replies == handshakeReplies || !s.other.resettable() {
+		return false
+	}
+	s.replying = true
+	s.replies++
+	r, hit := s.pickRule(network.Handshake)
+	if !hit {
+		return false
+	}
+	s.machine.world.faultHit[r.ID] = true
+	switch size := len(s.out) - s.held; {
+	case r.Delay == network.Hang:
+		s.other.hungBy = r.ID
+		return false
+	case s.faultRandom(r.ID).IntN(2) == 0: // programs see the end of a stream and a reset in different code
+		s.truncate(r.ID, s.faultRandom(r.ID).IntN(size))
+	default:
+		s.noteDropped(r.ID)
+		s.reset()
+	}
+	return true
+}
