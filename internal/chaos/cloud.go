@@ -2,85 +2,95 @@ package chaos
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"time"
 )
 
 // A service in front of a database has no elections. Its bugs lie between two calls of one request,
 // or behind a timeout. And their damage, such as a leaked connection, lasts only until its next
-// restart. So with the set Cloud, some seeds have a style that keeps the damage for the checks:
+// restart. So with the set Cloud, some seeds have a rhythm that keeps the damage for the checks:
 //
 //   - In an "in-flight" seed, most faults hit requests in flight, and only one peer ever restarts.
 //   - A "lasting" seed has one or two faults that outlast timeouts and leases, and no restart after them.
 
 // Cloud is the set of the faults that a service meets in production. Unlike Usual, it may grow.
-var Cloud = slices.Concat(Usual, []Kind{Move, Clock, DNS, Fragment, Truncate})
+var Cloud = slices.Concat(Usual, []Kind{Move, Clock, DNS, Fragment, Truncate, Handshake})
 
-// cloudStyle has the choices of an in-flight or a lasting seed. It is zero in other seeds.
-type cloudStyle struct {
-	restarting    string // in an in-flight seed, the only peer that restarts
-	lastingFaults int    // in a lasting seed, the number of its faults
-}
+func (g *Generator) isLasting() bool { return g.style.Rhythm == Lasting }
 
-func (g *Generator) isInFlight() bool { return g.restarting != "" }
-func (g *Generator) isLasting() bool  { return g.lastingFaults > 0 }
-
-// pickCloudStyle reports whether it has given the seed one of the two styles.
-func (g *Generator) pickCloudStyle() bool {
-	if !g.Cloud || !g.mayHaveStyle() || len(g.Peers) == 0 {
-		return false
-	}
+// makeCloudChoices limits the restarts of a style, and usually gives it one of the two rhythms.
+func (g *Generator) makeCloudChoices(s *Style) {
+	s.RestartBudget = pick(g, restartBudgets...)
 	switch draw := g.random.Float64(); {
 	case draw < inFlightFraction:
-		g.becomeInFlight()
+		g.makeInFlight(s)
 	case draw < inFlightFraction+lastingFraction:
-		g.becomeLasting()
+		g.makeLasting(s)
 	default:
-		return false
+		return
 	}
 	if g.chance(slowLinksChance) { // requests take longer, so more faults begin in the middle of one
-		g.addDelay(g.logUniform(5*time.Millisecond, 50*time.Millisecond), 0)
+		g.addDelay(s, g.logUniform(5*time.Millisecond, 50*time.Millisecond), 0)
 	}
-	return true
 }
 
-func (g *Generator) becomeInFlight() {
+func (g *Generator) makeInFlight(s *Style) {
 	candidates := g.Peers
 	if len(g.Targets) > 0 {
 		candidates = g.Targets
 	}
-	g.restarting = pick(g, candidates...)
-	g.scale = g.logUniform(min(DefaultLongest, g.longest()), g.longest())
+	s.Rhythm, s.Restarting = InFlight, pick(g, candidates...)
+	s.Scale = g.logUniform(min(DefaultLongest, g.longest()), g.longest())
 	for _, k := range g.kinds {
 		if !slices.Contains(g.Named, k) {
-			g.weights[k] *= inFlightOtherFactor
+			s.Weights[k] *= inFlightOtherFactor
 		}
 	}
 	// Broken connections leave few requests to stall, so a seed concentrates on one or the other.
-	maps.Copy(g.weights, pick(g, stallingWeights, breakingWeights))
+	setWeights(s.Weights, pick(g, stallingWeights, breakingWeights))
 }
 
-func (g *Generator) becomeLasting() {
-	g.lastingFaults = pick(g, 1, 2, 2)
-	g.scale = g.longest()
+func (g *Generator) makeLasting(s *Style) {
+	s.Rhythm, s.Faults, s.Scale = Lasting, pick(g, 1, 2, 2), g.longest()
 	for _, k := range g.kinds {
 		if !slices.Contains(g.Named, k) {
-			g.weights[k] = cmp.Or(lastingWeights[k], lastingOtherWeight)
+			s.Weights[k] = cmp.Or(lastingWeights[k], lastingOtherWeight)
 		}
 	}
 }
 
 // spares reports whether the style of the seed keeps a kind of fault from a peer.
 func (g *Generator) spares(k Kind, peer string) bool {
-	restarts := k.Kills() || k == Stop || k == Move
 	switch {
-	case g.isInFlight():
-		return k == Outage || restarts && peer != g.restarting
-	case g.isLasting():
-		return k == Outage || restarts && g.injected > 0 || g.isComplete()
+	case g.isComplete(), k == Outage && g.style.keepsDamage():
+		return true
+	case !k.Kills() && k != Stop && k != Move:
+		return false
 	}
-	return false
+	onlyAnother := g.style.Restarting != "" && peer != g.style.Restarting
+	return onlyAnother || g.isLasting() && g.injected > 0 || g.spentRestartBudget(peer)
+}
+
+// spentRestartBudget reports whether a peer has restarted often enough. For a program that imports
+// many modules, a restart costs more CPU time than all its requests. A backend may cost more,
+// because its restart also tests how its callers reconnect.
+func (g *Generator) spentRestartBudget(peer string) bool {
+	budget := g.style.RestartBudget
+	if g.IsBackend != nil && g.IsBackend(peer) {
+		budget *= backendBudgetFactor
+	}
+	return budget > 0 && g.StartCost != nil && g.restarts[peer]*g.StartCost(peer) >= budget
+}
+
+// countRestarts notes the peers that some faults restart.
+func (g *Generator) countRestarts(faults []Fault) {
+	for _, f := range faults {
+		if f.Kind == Kill || f.Kind == Stop {
+			for _, peer := range f.Peers {
+				g.restarts[peer]++
+			}
+		}
+	}
 }
 
 // mayPlanKill reports whether a kill of a peer may follow another fault.
@@ -88,12 +98,12 @@ func (g *Generator) mayPlanKill(peer string) bool {
 	return !g.Aimed && slices.Contains(g.Kinds, Kill) && !g.isLasting() && !g.spares(Kill, peer)
 }
 
-// cloudGap returns the time until the next fault of a seed with one of the two styles.
+// cloudGap returns the time until the next fault of a seed with one of the two rhythms.
 func (g *Generator) cloudGap(now time.Duration) time.Duration {
 	switch {
 	case g.drawn == 0 && g.AtOnce:
 		return 0
-	case g.isInFlight():
+	case g.style.Rhythm == InFlight:
 		return g.upTo(min(g.scale, g.Length) / 4)
 	case g.isComplete():
 		return g.Length
@@ -105,7 +115,7 @@ func (g *Generator) cloudGap(now time.Duration) time.Duration {
 
 // isComplete reports whether a lasting seed has had all its faults. It gets more if they all missed.
 func (g *Generator) isComplete() bool {
-	return g.isLasting() && g.injected >= g.lastingFaults && g.hadEffect()
+	return g.isLasting() && g.injected >= g.style.Faults && g.hadEffect()
 }
 
 func (g *Generator) hadEffect() bool { return g.HadEffect == nil || g.HadEffect() }

@@ -25,8 +25,9 @@ func runsWith(t *testing.T, s Settings, hasStyle func(*Generator) bool) (runs []
 	return runs
 }
 
-func anyStyle(*Generator) bool { return true }
-func restarts(f Fault) bool    { return f.Kind == Kill || f.Kind == Stop }
+func isInFlight(g *Generator) bool { return g.style.Rhythm == InFlight }
+func anyStyle(*Generator) bool     { return true }
+func restarts(f Fault) bool        { return f.Kind == Kill || f.Kind == Stop }
 
 // mainFaults leaves out the background latency.
 func mainFaults(run []Fault) []Fault {
@@ -36,7 +37,7 @@ func mainFaults(run []Fault) []Fault {
 func TestInFlightSeedsRestartOnlyOnePeer(t *testing.T) {
 	t.Parallel()
 	longStalls := 0
-	for _, run := range runsWith(t, cloudSettings(), (*Generator).isInFlight) {
+	for _, run := range runsWith(t, cloudSettings(), isInFlight) {
 		var restarted []string
 		for _, f := range run {
 			if restarts(f) {
@@ -84,7 +85,7 @@ func TestLastingSeedsGoOnWhileAllFaultsMiss(t *testing.T) {
 func TestUsualHasNoCloudStyles(t *testing.T) {
 	t.Parallel()
 	s := Settings{Kinds: Usual, Peers: names(3), Length: 30 * time.Second}
-	runs := runsWith(t, s, func(g *Generator) bool { return g.cloudStyle == cloudStyle{} })
+	runs := runsWith(t, s, func(g *Generator) bool { return !g.style.keepsDamage() && g.style.RestartBudget == 0 })
 	if len(runs) != 200 {
 		t.Errorf("%d seeds have such a style", 200-len(runs))
 	}
@@ -113,7 +114,7 @@ func TestInFlightSeedsRestartAPeerThatTheLineNames(t *testing.T) {
 	t.Parallel()
 	s := cloudSettings()
 	s.Targets = s.Peers[:1]
-	all := slices.Concat(runsWith(t, s, (*Generator).isInFlight)...)
+	all := slices.Concat(runsWith(t, s, isInFlight)...)
 	if !slices.ContainsFunc(all, restarts) {
 		t.Fatal("no peer restarts")
 	}
@@ -131,5 +132,25 @@ func TestCloudHasLongStallsAtAFixedRate(t *testing.T) {
 	isLongStall := func(f Fault) bool { return f.Sending && f.For > 2*time.Second }
 	if !slices.ContainsFunc(slices.Concat(runsWith(t, s, anyStyle)...), isLongStall) {
 		t.Error("no stall lasts longer than 2s")
+	}
+}
+
+func TestOnlyCostlyRestartsAreLimited(t *testing.T) {
+	t.Parallel()
+	s := cloudSettings()
+	s.StartCost = func(peer string) int { return map[string]int{"p0": 2000, "p1": 50, "p2": 2000}[peer] }
+	s.IsBackend = func(peer string) bool { return peer == "p2" }
+	most := map[string]int{}
+	for _, run := range runsWith(t, s, func(g *Generator) bool { return 0 < g.style.RestartBudget && g.style.RestartBudget <= 2000 }) {
+		count := map[string]int{}
+		for _, f := range slices.DeleteFunc(run, func(f Fault) bool { return !restarts(f) }) {
+			for _, peer := range f.Peers {
+				count[peer]++
+				most[peer] = max(most[peer], count[peer])
+			}
+		}
+	}
+	if most["p0"] != 1 || most["p1"] <= backendBudgetFactor || most["p2"] != backendBudgetFactor {
+		t.Errorf("got at most %v restarts, want one of p0, many of p1, and some of p2", most)
 	}
 }

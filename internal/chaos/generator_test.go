@@ -65,7 +65,7 @@ func TestLimits(t *testing.T) {
 				t.Fatalf("%s is not allowed", f)
 			}
 			length := max(f.For, f.Rule.Delay)
-			if f.Kind == DNS { // a look-up hangs only while the fault lasts
+			if f.Kind == DNS || f.Kind == Handshake { // an answer hangs only while the fault lasts
 				length = f.For
 			}
 			if (f.For > 0) == (f.Kind == Router || f.Kind == Reset) || f.At+f.For > s.Length || s.Longest > 0 && length > s.Longest {
@@ -115,7 +115,7 @@ func TestNamedKindIsNotRare(t *testing.T) {
 	t.Parallel()
 	seedsWithStops := func(named ...Kind) (n int) {
 		for seed := range uint64(1000) {
-			if g := New(rand.New(rand.NewPCG(seed, 0)), Settings{Kinds: Usual, Named: named}); g.weights[Stop] == kindWeights[Stop] {
+			if g := New(rand.New(rand.NewPCG(seed, 0)), Settings{Kinds: Usual, Named: named}); g.style.Weights[Stop] == kindWeights[Stop] {
 				n++
 			}
 		}

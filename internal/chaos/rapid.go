@@ -13,63 +13,37 @@ import (
 // rapid: their faults are short, rarely overlap, and mostly isolate one peer. The other seeds keep
 // the bursts, which find the bugs that need long outages.
 
-// rapidStyle has the choices of a rapid seed. It is zero in other seeds.
-type rapidStyle struct {
-	// maxIsolation is the longest time for which a peer is isolated or down.
-	maxIsolation time.Duration
-	// nextFaultAt is when the next fault begins, unless a rest holds it back. A rest is a pause in
-	// the faults, which comes when the system makes no progress.
-	nextFaultAt time.Duration
-	// These are the probabilities of the two kinds of restart in planRestart.
-	witnessKillChance, healedKillChance float64
-}
+func (g *Generator) isRapid() bool { return g.style.Rhythm == Rapid }
 
-func (g *Generator) isRapid() bool { return g.maxIsolation > 0 }
-
-// mayHaveStyle reports whether the settings allow a rapid seed, or a style of cloud.go. The run must
-// have room for many faults and a known length, and the suite must ask neither for aimed faults nor
-// for outages.
-func (g *Generator) mayHaveStyle() bool {
-	return !g.fewFaults() && !g.Aimed && g.Length > 0 && !slices.Contains(g.Named, Outage)
-}
-
-// becomeRapid picks one of two styles for a rapid seed. In the first, partitions last long enough
-// for a failover, and restarts are rare, because they would wipe the stale state that a partition
-// leaves. In the second, partitions are shorter, and alternate with restarts. Each style also sets
-// how long an event must be absent to count as rare (rareAfter).
-func (g *Generator) becomeRapid() {
+// makeRapid gives a style that rhythm, in one of two variants. In the first, partitions last long
+// enough for a failover, and restarts are rare, because they would wipe the stale state that a
+// partition leaves. In the second, partitions are shorter, and alternate with restarts.
+func (g *Generator) makeRapid(s *Style) {
+	s.Rhythm = Rapid
 	span := max(g.Length/2, DefaultLongest)
 	if g.chance(rapidFailoverChance) {
-		g.maxIsolation, g.rareAfter = g.logUniform(span/7, span*2/5), span/3
-		g.weights[Partition], g.weights[Kill] = failoverPartitionWeight, minorWeight
-		g.healedKillChance = pick(g, 0, healedRestartChance)
+		s.Scale, s.RareAfter = g.logUniform(span/7, span*2/5), span/3
+		setWeights(s.Weights, map[Kind]float64{Partition: failoverPartitionWeight, Kill: minorWeight})
+		s.HealedKills = pick(g, 0, healedRestartChance)
 	} else {
-		g.maxIsolation, g.rareAfter = g.logUniform(span/15, span/5), g.upTo(span/15)
-		g.weights[Partition], g.weights[Kill] = restartPartitionWeight, restartKillWeight
-		g.witnessKillChance = witnessRestartChance
+		s.Scale, s.RareAfter = g.logUniform(span/15, span/5), g.upTo(span/15)
+		setWeights(s.Weights, map[Kind]float64{Partition: restartPartitionWeight, Kill: restartKillWeight})
+		s.WitnessKills = witnessRestartChance
 	}
-	g.maxIsolation = min(g.maxIsolation, cmp.Or(g.Longest, g.maxIsolation))
-	g.scale = g.maxIsolation       // bounds the lengths of faults
+	s.Scale = min(s.Scale, cmp.Or(g.Longest, s.Scale))
 	if g.chance(rapidRaceChance) { // messages race
-		g.addDelay(g.logUniform(10*time.Millisecond, 100*time.Millisecond), 0)
+		g.addDelay(s, g.logUniform(10*time.Millisecond, 100*time.Millisecond), 0)
 	}
 	if g.chance(rapidLateChance) { // some messages of one peer come long after their timeouts
-		g.addDelay(g.logUniform(span/15, span/3), pick(g, 5.0, 10, 20))
+		g.addDelay(s, g.logUniform(span/15, span/3), pick(g, 5.0, 10, 20))
 	}
-}
-
-// addDelay adds a background latency to the seed. It affects a percentage of the messages, or
-// all of them if percent is 0.
-func (g *Generator) addDelay(mean time.Duration, percent float64) {
-	mean = rounded(min(mean, g.longest()/2))
-	g.delays = append(g.delays, network.Fault{Kind: network.Latency, Delay: mean, Jitter: mean, Percent: percent})
 }
 
 // renewDelays returns the background latencies of the seed as new faults, unless the previous ones
 // are still active. They last at most until the next rest. free lists the peers whose links may be
 // slowed down, and must include all peers.
 func (g *Generator) renewDelays(at time.Duration, free []string) (faults []Fault) {
-	if g.delays == nil || at < g.delaysUntil || !slices.Contains(g.Kinds, Latency) || len(free) < len(g.Peers) {
+	if g.style.Delays == nil || at < g.delaysUntil || !slices.Contains(g.Kinds, Latency) || len(free) < len(g.Peers) {
 		return nil
 	}
 	rest, _ := g.rest()
@@ -78,7 +52,8 @@ func (g *Generator) renewDelays(at time.Duration, free []string) (faults []Fault
 	if g.Longest > 0 { // the suite limits the length of faults, and a renewal would evade that
 		g.delaysUntil = never
 	}
-	for _, rule := range g.delays {
+	for _, d := range g.style.Delays {
+		rule := d.rule()
 		if rule.Percent > 0 && len(free) > 1 {
 			rule.Groups = [][]string{g.shuffledPeers("")[:1], {network.Others}}
 		}
@@ -95,11 +70,11 @@ func (g *Generator) planRestart(f Fault, followsEvent bool, peers []string) {
 		return
 	}
 	switch {
-	case followsEvent && g.chance(g.witnessKillChance):
+	case followsEvent && g.chance(g.style.WitnessKills):
 		g.planned = []plannedKill{{at: f.At, peers: peers[1:2]}}
-	case f.Kind == Partition && f.At < g.restDue && g.chance(g.healedKillChance):
+	case f.Kind == Partition && f.At < g.restDue && g.chance(g.style.HealedKills):
 		healedAt := f.At + f.For
-		catchUp := g.logUniform(g.maxIsolation/10, g.maxIsolation/2)
+		catchUp := g.logUniform(g.scale/10, g.scale/2)
 		g.planned = []plannedKill{{at: healedAt + catchUp, peers: g.pickVictims(peers)}}
 	}
 }
@@ -110,11 +85,11 @@ func (g *Generator) rapidGap(now time.Duration) time.Duration {
 	case g.drawn == 0 && g.AtOnce:
 		return 0
 	case g.drawn == 0: // even short chaos has a fault
-		return g.upTo(min(g.maxIsolation, g.Length/4))
+		return g.upTo(min(g.scale, g.Length/4))
 	}
-	gap := max(0, g.faultsEndAt-now) + g.upTo(g.maxIsolation/4)
+	gap := max(0, g.faultsEndAt-now) + g.upTo(g.scale/4)
 	if g.chance(rapidOverlapChance) { // it may overlap the previous one
-		return min(gap, g.logUniform(g.maxIsolation/30, g.maxIsolation))
+		return min(gap, g.logUniform(g.scale/30, g.scale))
 	}
 	return gap
 }
@@ -137,7 +112,7 @@ func (g *Generator) rapidFollows(now time.Duration, e Event, rare bool) (aim str
 func (g *Generator) Lag(now time.Duration) time.Duration {
 	if g.isRapid() && g.chance(rapidLagChance) {
 		restBegins, _ := g.rest()
-		lag := g.logUniform(g.maxIsolation/200, g.maxIsolation/4)
+		lag := g.logUniform(g.scale/200, g.scale/4)
 		timeLeft := min(restBegins, g.Length) - now
 		return min(lag, timeLeft/2)
 	}

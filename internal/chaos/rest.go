@@ -31,7 +31,7 @@ func (g *Generator) Worked(now time.Duration) { g.postponeRest(now, afterWork) }
 // this run has no rests.
 func (g *Generator) postponeRest(now, most time.Duration) {
 	g.restDue = never
-	if g.slow || g.isLasting() { // a seed with few, long faults already pauses for longer than a rest
+	if g.style.fewAndLong() { // such a seed already pauses for longer than a rest
 		return
 	}
 	if g.Every == 0 && !g.Aimed && g.Length > 0 { // otherwise, the suite has said when it wants faults

@@ -35,5 +35,5 @@ func (g *Generator) pickLongStall(peer string) bool {
 	if !g.Cloud {
 		return false
 	}
-	return !g.mayPlanKill(peer) || !g.mayHaveStyle() && g.chance(longStallChance)
+	return !g.mayPlanKill(peer) || !g.mayVaryRhythm() && g.chance(longStallChance)
 }

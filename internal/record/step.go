@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
@@ -62,6 +63,8 @@ type Step struct {
 	Figures *Figures `json:"figures,omitempty"`
 	// Repeats has the counts of a set workload.
 	Repeats RepeatCounts `json:"repeats,omitzero"`
+	// Style has the choices of the seed for a step "lab chaos".
+	Style *chaos.Style `json:"style,omitempty"`
 	// MetKill is set for the command of a server if a timed kill, stop or freeze was due during it.
 	// It is false if all of them waited for the command to end.
 	MetKill *bool `json:"met_kill,omitempty"`

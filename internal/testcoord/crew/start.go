@@ -130,11 +130,15 @@ func (c *Crew) instanceOf(name string) *instance {
 }
 
 func (c *Crew) startPeer(ctx context.Context, name string) error {
+	measured := c.measureStart(c.peer(name))
 	i, err := c.powerOn(ctx, name)
 	if err != nil {
 		return err
 	}
-	return c.awaitStart(ctx, i)
+	if err = c.awaitStart(ctx, i); err == nil {
+		measured()
+	}
+	return err
 }
 
 // powerOn plugs in the machine of a peer, and starts its process.

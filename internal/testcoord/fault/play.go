@@ -53,13 +53,14 @@ type faultStep struct {
 
 	// faultsDue counts the faults that were due and that the limits allowed.
 	faultsDue  int
-	waited     int         // how many faults had to wait for their peers
-	scripted   bool        // whether the source is a List, so that each skipped fault is reported
-	mustInject bool        // whether the step is inconclusive without an effective fault
-	named      bool        // whether the line names its target peers, after "at"
-	stalled    bool        // whether one of the faults is a stall
-	churn      *churnRun   // nil unless the source is a Churn
-	reached    atomic.Bool // whether any fault had an effect
+	waited     int          // how many faults had to wait for their peers
+	scripted   bool         // whether the source is a List, so that each skipped fault is reported
+	mustInject bool         // whether the step is inconclusive without an effective fault
+	named      bool         // whether the line names its target peers, after "at"
+	stalled    bool         // whether one of the faults is a stall
+	style      *chaos.Style // nil unless the source is a Random
+	churn      *churnRun    // nil unless the source is a Churn
+	reached    atomic.Bool  // whether any fault had an effect
 
 	unconnected bool // whether a reset has found no connection
 	awaitedSync bool // whether a disk was failing or slow

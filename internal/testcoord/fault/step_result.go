@@ -3,6 +3,7 @@ package fault
 import (
 	"fmt"
 
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
@@ -12,6 +13,8 @@ import (
 type StepResult struct {
 	// Faults are the faults that a chaos step, a churn step or a "faults" block has begun.
 	Faults []record.TimedFault
+	// Style is set for a chaos step.
+	Style *chaos.Style
 	// Details are lines for the report of the step.
 	Details []string
 	// Warnings name the faults of a "faults" block that did not happen, unless Verdict names them.
@@ -46,7 +49,7 @@ func (p *faultStep) result(err error, interrupted bool) StepResult {
 	// blockingLimit is the text of a limit "keeping RULE" that has rejected every fault that it was
 	// asked about, or "".
 	blockingLimit := p.neverKept(p.Limits)
-	out := StepResult{Faults: p.faults}
+	out := StepResult{Faults: p.faults, Style: p.style}
 	for _, why := range p.skipped {
 		out.Warnings = append(out.Warnings, record.Warning{Kind: record.Unapplied, Text: why})
 	}

@@ -3,6 +3,7 @@ package interp
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
@@ -28,6 +29,10 @@ func (f *stepRunner) runFaultSource(ctx context.Context, s suite.Span, limits su
 		f.trace.Detail("%s, listed with -v", phrase.Counted(n, "fault"))
 		lines := phrase.Each(played.Faults, record.TimedFault.String)
 		f.trace.Outputs = []record.Output{{Peer: "fault", Lines: lines, After: 1}}
+	}
+	if f.rec.Style = played.Style; played.Style != nil {
+		style := record.Output{Peer: "style", Lines: []string{played.Style.String()}, After: min(1, len(played.Faults))}
+		f.trace.Outputs = slices.Insert(f.trace.Outputs, 0, style)
 	}
 	if check, ok := errors.AsType[*rule.CheckError](err); ok { // the function of the rule after "keeping" has failed
 		return &record.Verdict{Summary: check.Message, Details: check.Details()}

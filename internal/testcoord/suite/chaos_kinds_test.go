@@ -20,7 +20,7 @@ func parseServers(lines string) (*Suite, error) {
 
 func TestKindsOfFaultSets(t *testing.T) {
 	t.Parallel()
-	const onlyCloud = "hangup move clock dns fragment truncate"
+	const onlyCloud = "hangup move clock dns fragment truncate handshake"
 	for _, c := range []struct{ lines, has, lacks string }{
 		{"lab chaos", "kill stall", onlyCloud},
 		{"lab chaos cloud", "kill stall " + onlyCloud, "disk bandwidth"},
