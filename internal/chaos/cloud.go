@@ -47,7 +47,7 @@ func (g *Generator) makeInFlight(s *Style) {
 		}
 	}
 	// Broken connections leave few requests to stall, so a seed concentrates on one or the other.
-	setWeights(s.Weights, pick(g, stallingWeights, breakingWeights))
+	setWeights(s.Weights, pick(g, stallingWeights, stallingWeights, breakingWeights, breakingWeights, closingWeights))
 }
 
 func (g *Generator) makeLasting(s *Style) {
