@@ -117,6 +117,9 @@ func TestSteadyService(t *testing.T) {
 		"all are excused":                {"lab latency 300ms / " + set, sporadic, "undecided", "no peer served 20 requests in a row"},
 		"a peer that is down":            {"lab kill carol / " + register, sporadicAtCarol, held, ""},
 		"slow answers":                   {set + " recovery 1s", func() quirk { return taking(3 * time.Second) }, held, ""},
+		"dead connections at a low rate": {set + " at alice rate 1 recovery 5s", func() quirk {
+			return between(5*time.Second, time.Hour, everyNth(2, firstN(12, busy)))
+		}, held, ""},
 		"a pool with 50 dead connections": {set, func() quirk {
 			return between(4*time.Second, time.Hour, everyNth(2, firstN(50, busy)))
 		}, held, ""},

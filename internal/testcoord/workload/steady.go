@@ -75,15 +75,17 @@ func (h *history) sendSeries(ctx context.Context, send sendFunc, peer string) (l
 	const mostCuts = 5 * seriesLength
 	for n, cuts := 0, 0; n < seriesLength; {
 		last = send(peer, n)
-		switch err := sleep.For(ctx, h.seriesGap()); {
-		case err != nil:
-			return last
+		switch {
 		case last.answered():
 			n++
 		case last.ConnectionCut && cuts < mostCuts: // that says nothing about the peer
 			cuts++
 		default:
 			return last
+		}
+		h.paced += h.seriesGap()
+		if sleep.For(ctx, h.seriesGap()) != nil {
+			break
 		}
 	}
 	return last
@@ -104,7 +106,7 @@ func (h *history) unsteadyVerdict(failed []*operation, othersServe bool, sent []
 	counts, byType := count(slices.DeleteFunc(slices.Clone(sent), func(o *operation) bool { return o.Peer != peers[0] }))
 	shown := failed[:min(len(failed), most)]
 	details := append(phrase.Each(shown, (*operation).String),
-		fmt.Sprintf(`at %s, %d of %d requests failed in the last %s (the "recovery" setting)`,
+		fmt.Sprintf(`at %s, %d of %d requests failed, although it had %s to recover (the "recovery" setting)`,
 			peers[0], counts.all-counts.answered, counts.all, h.Recovery))
 	help := ""
 	if othersServe && failed[0].stores() && byType[failed[0].Type].answered == 0 {
