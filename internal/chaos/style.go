@@ -78,7 +78,7 @@ func (s Style) String() string {
 		parts = append(parts, "only "+s.Restarting+" restarts")
 	}
 	if s.RestartBudget > 0 {
-		parts = append(parts, fmt.Sprintf("a peer restarts until that has cost %d system calls", s.RestartBudget))
+		parts = append(parts, fmt.Sprintf("restart budget %d", s.RestartBudget))
 	}
 	return strings.Join(parts, "; ")
 }

@@ -26,7 +26,7 @@ func (p *faultParser) amount() {
 		p.effect()
 	case Handshake:
 		p.effect()
-		p.percentage(p.nextAmount("how many replies"))
+		p.percentage(p.nextAmount("the percentage"))
 	case Loss, Duplicate, Reorder, Hangup, Fragment, Truncate:
 		p.percentage(p.nextAmount("how much " + string(p.fault.Kind)))
 	}

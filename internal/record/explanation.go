@@ -8,6 +8,7 @@ import (
 
 	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/network"
 )
 
 // Explanation is the context of a failure that is shown to the user: its causes, the faults before
@@ -124,7 +125,12 @@ func (all Faults) Latest() Faults { return all.withCorruptions(all.latest(faults
 
 // latest returns the n faults that ended last.
 func (all Faults) latest(n int) Faults {
-	over := func(e Episode) time.Duration { return e.To + e.Network.Delay } // delayed data arrives later
+	over := func(e Episode) time.Duration {
+		if e.Network.Kind == network.Latency { // delayed data arrives later
+			return e.To + e.Network.Delay
+		}
+		return e.To
+	}
 	kept := slices.SortedStableFunc(slices.Values(all), func(a, b Episode) int { return cmp.Compare(over(a), over(b)) })
 	return kept[max(0, len(kept)-n):]
 }

@@ -106,7 +106,7 @@ func (s *Socket) schedulePiece(after time.Duration) {
 // releasePiece handles the event nextPiece that was scheduled for some time.
 func (s *Socket) releasePiece(at int64) {
 	switch {
-	case at != s.pieceAt, s.hungBy != "": // a read has changed the time
+	case at != s.pieceAt, s.hungBy != "": // a read has changed the time, or the data hangs
 		return
 	case s.cutsLeft == 0 || len(s.withheld) < 2:
 		s.releaseAll()

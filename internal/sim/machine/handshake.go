@@ -31,31 +31,22 @@ func (w *World) beginHandshakeFault(id string) {
 	}
 }
 
-// endHandshakeFault delivers the replies that a fault has withheld.
-func (w *World) endHandshakeFault(id string) {
-	for _, s := range w.openSockets() {
-		if s.hungBy == id {
-			s.releaseAll()
-			s.wakeHolders()
-		}
-	}
-}
-
-// applyHandshakeFaults begins and ends these faults. before has the faults from before the change.
+// applyHandshakeFaults begins the new ones of these faults, and delivers the replies that are no
+// longer withheld. before has the faults from before the change.
 func (w *World) applyHandshakeFaults(before []network.Fault) {
-	onlyIn := func(some, others []network.Fault) (ids []string) {
-		for _, r := range some {
-			if r.Kind == network.Handshake && !slices.ContainsFunc(others, func(o network.Fault) bool { return o.ID == r.ID }) {
-				ids = append(ids, r.ID)
+	isHandshake := func(r network.Fault) bool { return r.Kind == network.Handshake }
+	if slices.ContainsFunc(before, isHandshake) {
+		for _, s := range w.openSockets() {
+			if s.hungBy != "" && !s.other.hasFault(s.hungBy) {
+				s.releaseAll()
+				s.wakeHolders()
 			}
 		}
-		return ids
 	}
-	for _, id := range onlyIn(before, w.faults) {
-		w.endHandshakeFault(id)
-	}
-	for _, id := range onlyIn(w.faults, before) {
-		w.beginHandshakeFault(id)
+	for _, r := range w.faults {
+		if isHandshake(r) && !slices.ContainsFunc(before, func(old network.Fault) bool { return old.ID == r.ID }) {
+			w.beginHandshakeFault(r.ID)
+		}
 	}
 }
 

@@ -71,7 +71,7 @@ func TestHandshakeHangsUntilItsEnd(t *testing.T) {
 	if answered(l, client) || client.Status() != 0 {
 		t.Fatalf("the reply does not hang; the error is %d", client.Status())
 	}
-	fault(t, l.World)
+	fault(t, l.World, "handshake hang 100% bob -> alice except alice bob") // as after "lab heal alice bob"
 	if string(client.in) != "welcome" {
 		t.Errorf("after the fault, got %q", client.in)
 	}

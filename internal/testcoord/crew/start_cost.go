@@ -24,8 +24,8 @@ func (c *Crew) measureStart(p *peer) (done func()) {
 	}
 }
 
-// StartCost returns the system calls of a peer's cheapest start, or 0 if they are unknown. The first
-// start may also have created its files.
+// StartCost returns the system calls of a peer's cheapest start, or 0 if they are unknown. They
+// include those of its "ready" commands. The first start may also have created its files.
 func (c *Crew) StartCost(name string) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
