@@ -47,15 +47,15 @@ func TestFailureNamesTheMoveThatAPeerHasNotFollowed(t *testing.T) {
 			if err := c.Start(t.Context(), names[:1]); err != nil {
 				t.Fatal(err)
 			}
-			time.Sleep(2*time.Second - c.Now())
+			time.Sleep(2*time.Second - c.Now()) //nolint:forbidigo // virtual time
 			if _, err := c.Relocate("app", ""); err != nil {
 				t.Fatal(err)
 			}
-			time.Sleep(3 * time.Second)
+			time.Sleep(3 * time.Second) //nolint:forbidigo // virtual time
 			c.mu.Lock()
 			c.addInstantFault(c.peers["web"], "reset", "")
 			c.mu.Unlock()
-			time.Sleep(5 * time.Second)
+			time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
 			if got := c.Facts(c.Record(), tt.failed, names[:1]).Hint; got != tt.want {
 				t.Errorf("%s: got %q, want %q", name, got, tt.want)
 			}

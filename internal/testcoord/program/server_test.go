@@ -84,10 +84,10 @@ func TestReadyMustPassInARow(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			m := serverWith(0, func(p *process, _ crew.Command, n int64) string { return tt.probe(p, n) })
 			c, err := startServer(t.Context(), &Spec{Ready: []Probe{{Action: Action{Line: line("probe")}}}}, m)
-			defer c.Close()
 			if err != nil {
 				t.Fatalf("%s: %v", name, err)
 			}
+			defer c.Close()
 			c.AwaitReady(t.Context(), c.Servers(), true)
 			if got := c.Record().Problems; (len(got) == 0) != tt.ready {
 				t.Errorf("%s: got the problems %v, want ready = %t", name, got, tt.ready)
