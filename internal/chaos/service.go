@@ -25,7 +25,7 @@ func (g *Generator) serviceFault(f Fault, peer string) Fault {
 		r.Delay = pick(g, 0, network.Hang)
 	case Handshake: // below 100%, each of the first replies gets its turn
 		r.Delay, r.Percent = pick(g, 0, 0, network.Hang), pick(g, 25.0, 50, 100)
-		if g.isLasting() { // it must outlast all retries, and the first one that passes ends its effect
+		if g.isLasting() { // a retry that succeeds would end its effect early
 			r.Percent = 100
 		}
 	case Fragment:

@@ -28,7 +28,7 @@ type fragmentState struct {
 	withheld    []byte // follows stream.in
 	withheldFIN bool   // the end of the stream follows withheld
 	splitBy     string // the ID of the fault
-	hungBy      string // the ID of a network.Handshake that withholds all data until it ends
+	hungBy      string // the ID of a network.Handshake that withholds all data while it applies
 	cutsLeft    int
 	pieceAt     int64
 }

@@ -91,7 +91,7 @@ func (h *history) sendSeries(ctx context.Context, send sendFunc, peer string) (l
 	return last
 }
 
-// seriesGap returns the pause after each request of a series. It keeps to the rate, which the
+// seriesGap returns the pause between the requests of one series. It keeps to the rate, which the
 // service may limit, unless there are so many peers that this would take very long.
 func (h *history) seriesGap() time.Duration {
 	longest := max(h.Length, time.Minute).Seconds() / float64(seriesLength*len(h.Peers))
