@@ -160,6 +160,7 @@ func (l *lexer) word() (Word, error) {
 	w := Word{Col: start + 1}
 	l.text.Reset()
 	mayQuote := true // whether a quote can begin here
+	inJSONString := false
 	for l.pos < len(l.line) {
 		at := l.pos
 		r, n := utf8.DecodeRuneInString(l.line[at:])
@@ -167,8 +168,9 @@ func (l *lexer) word() (Word, error) {
 			break
 		}
 		var err error
+		closesJSONString := inJSONString && r == '"' && jsonStringEnd.MatchString(l.line[at:]) // as in {"a":"aGk="}
 		switch {
-		case mayQuote && opensQuote(r, l.line[at:]):
+		case mayQuote && opensQuote(r, l.line[at:]) && !closesJSONString:
 			err = l.quoted()
 			w.Quoted = w.Quoted || at == start
 			mayQuote = false
@@ -183,6 +185,9 @@ func (l *lexer) word() (Word, error) {
 			l.text.WriteRune(r)
 			l.pos += n
 			mayQuote = r == '=' || r == '~'
+			if r == '"' && l.line[at-1] != '\\' { // a quote at the start of the word never gets here
+				inJSONString = !inJSONString && strings.Contains("{[:,", l.line[at-1:at])
+			}
 		}
 		if err != nil {
 			return w, err
@@ -191,6 +196,9 @@ func (l *lexer) word() (Word, error) {
 	w.Text, w.Raw = l.text.String(), l.line[start:l.pos]
 	return w, nil
 }
+
+// jsonStringEnd matches a quote with what follows a string in JSON.
+var jsonStringEnd = regexp.MustCompile(`^"\s*[,:}\]]`)
 
 // opensQuote reports whether r, the first character of rest, opens a quote. Without a second ’, a ’
 // is an apostrophe, as in ’tis.

@@ -32,6 +32,8 @@ func TestSplit(t *testing.T) {
 		{`text="left side" x~'a b'`, []word{{"text=left side", 1, false}, {"x~a b", 18, false}}},
 		{`"a\"b\\c\n\t\x"`, []word{{"a\"b\\c\n\t\\x", 1, true}}},
 		{`""`, []word{{"", 1, true}}},
+		{`{"a":"YQ==","b":["aGk="]}`, []word{{`{"a":"YQ==","b":["aGk="]}`, 1, false}}},
+		{`m{a=",",b=", "}`, []word{{"m{a=,,b=, }", 1, false}}},
 		{`"a"b`, []word{{"ab", 1, true}}},
 		{`"a""b"`, []word{{`a"b"`, 1, true}}},
 		{"<bob> #tag", []word{{"<bob>", 1, false}, {"#tag", 7, false}}},
