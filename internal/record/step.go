@@ -68,6 +68,8 @@ type Step struct {
 	// MetKill is set for the command of a server if a timed kill, stop or freeze was due during it.
 	// It is false if all of them waited for the command to end.
 	MetKill *bool `json:"met_kill,omitempty"`
+	// Succeeded is set for a command with "?" in a "repeat". It is false if it failed at all its peers.
+	Succeeded *bool `json:"succeeded,omitempty"`
 	Explanation
 }
 

@@ -97,8 +97,10 @@ func (n RequestCounts) fewSucceeded() bool {
 
 // Untested returns the line that says what a passed run has not tested, or "". keptUnsynced is set
 // if killed peers may have kept data that they had not synced. withoutLoad is the result of
-// Run.FaultsWithoutLoad.
-func Untested(keptUnsynced bool, withoutLoad string, kills KillsMet, duringFaults RequestCounts, txns TransactionCounts) string {
+// Run.FaultsWithoutLoad. Only a search passes succeeded, because a line may well fail in one run.
+func Untested(
+	keptUnsynced bool, withoutLoad string, kills, succeeded EverTrue, duringFaults RequestCounts, txns TransactionCounts,
+) string {
 	var parts []string
 	if keptUnsynced {
 		parts = append(parts, `power loss (killed peers kept their unsynced data; see "needs power-cuts")`)
@@ -107,9 +109,12 @@ func Untested(keptUnsynced bool, withoutLoad string, kills KillsMet, duringFault
 		const hint = `they ran one after the other; end the first of the two lines with "&"`
 		parts = append(parts, fmt.Sprintf("the workload during %q (%s)", withoutLoad, hint))
 	}
-	if command := kills.spared(); command != "" {
+	if spared := kills.never(); len(spared) > 0 {
 		const hint = "they wait for commands at their peer; run the command at another peer"
-		parts = append(parts, fmt.Sprintf("kills, stops and freezes during %q (%s)", command, hint))
+		parts = append(parts, fmt.Sprintf("kills, stops and freezes during %q (%s)", spared[0], hint))
+	}
+	for _, line := range succeeded.never() {
+		parts = append(parts, line+` (it never succeeded; run it without "?" to see why)`)
 	}
 	if n := duringFaults; n.fewSucceeded() {
 		parts = append(parts, fmt.Sprintf("progress during faults (%d of %d requests succeeded)", n.OK, n.Requests))
@@ -129,5 +134,5 @@ func (r *Run) Untested() string {
 	if slices.ContainsFunc(r.Operations, func(o Operation) bool { return o.Workload != 0 }) { // saves time in large labs
 		duringFaults = r.RequestsDuringFaults()
 	}
-	return Untested(r.KeptUnsynced, r.FaultsWithoutLoad(), r.KillsMet(), duringFaults, r.Transactions())
+	return Untested(r.KeptUnsynced, r.FaultsWithoutLoad(), r.KillsMet(), nil, duringFaults, r.Transactions())
 }

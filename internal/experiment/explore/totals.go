@@ -24,7 +24,9 @@ type Totals struct {
 	// Transactions counts those of transaction workloads.
 	Transactions record.TransactionCounts `json:"transactions,omitzero"`
 	// KillsMet says which commands have met a kill in some run.
-	KillsMet record.KillsMet `json:"met_kill,omitempty"`
+	KillsMet record.EverTrue `json:"met_kill,omitempty"`
+	// Succeeded says which commands with "?" in a "repeat" have succeeded in some run.
+	Succeeded record.EverTrue `json:"succeeded,omitempty"`
 	// Repeats counts the values of set workloads.
 	Repeats record.RepeatCounts `json:"repeats,omitzero"`
 	// Warnings are in the order of their lines.
@@ -33,7 +35,7 @@ type Totals struct {
 
 // Untested returns the line that says what the runs have not tested, or "".
 func (t *Totals) Untested() string {
-	return record.Untested(t.KeptUnsynced, t.FaultsWithoutLoad, t.KillsMet, t.DuringFaults, t.Transactions)
+	return record.Untested(t.KeptUnsynced, t.FaultsWithoutLoad, t.KillsMet, t.Succeeded, t.DuringFaults, t.Transactions)
 }
 
 // WarningSum summarizes all warnings with the same line or measure, kind and topic.
@@ -78,7 +80,7 @@ func totalsOf(r *record.Run, seed uint64, file string) Totals {
 		t.Operations[o.Decided().Outcome]++
 	}
 	t.Transactions = r.Transactions()
-	t.KillsMet, t.Repeats = r.KillsMet(), r.Repeats()
+	t.KillsMet, t.Succeeded, t.Repeats = r.KillsMet(), r.Succeeded(), r.Repeats()
 	ofMeasures := map[string]bool{} // the steps that take or check a measure repeat these warnings
 	for _, m := range r.Measures {
 		for _, w := range m.Warnings {
@@ -123,6 +125,7 @@ func (t *Totals) add(other Totals) {
 	t.FaultsWithoutLoad = max(t.FaultsWithoutLoad, other.FaultsWithoutLoad)
 	t.Transactions.Add(other.Transactions)
 	t.KillsMet = t.KillsMet.With(other.KillsMet)
+	t.Succeeded = t.Succeeded.With(other.Succeeded)
 	t.Repeats.Add(other.Repeats)
 	for _, w := range other.Warnings {
 		t.addWarning(w)

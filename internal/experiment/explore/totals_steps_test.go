@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -34,5 +35,16 @@ func TestTotalsHaveTheShortestWatch(t *testing.T) {
 	got := totalsOfSeeds(step(new(time.Hour)), step(new(time.Second)), step(nil)).Repeats
 	if got.Values != 30 || got.Repeated != 3 || *got.Watched != time.Second {
 		t.Errorf("got %q, want 3 of 30 values and 1s", got.Summary())
+	}
+}
+
+func TestLoadMustSucceedInOneSeed(t *testing.T) {
+	t.Parallel()
+	failed, passed := record.Step{Text: "? api buy", Succeeded: new(false)}, record.Step{Text: "? api buy", Succeeded: new(true)}
+	if got := totalsOfSeeds(failed, failed).Untested(); !strings.Contains(got, failed.Text) {
+		t.Errorf("got %q, want the line that never succeeded", got)
+	}
+	if got := totalsOfSeeds(failed, passed, failed).Untested(); got != "" {
+		t.Errorf("got %q, although the line succeeded in one seed", got)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"peerlab.example/peerlab/internal/record"
@@ -13,7 +14,10 @@ import (
 
 func (f *stepRunner) runCommand(ctx context.Context, c *suite.Command) error {
 	kills := f.coord.faults.WatchKills(f.names)
-	_, err := f.send(ctx, c)
+	sent, err := f.send(ctx, c)
+	if inRepeat := f.round != ""; inRepeat && c.Mode == crew.MayFail {
+		f.rec.Succeeded = new(slices.ContainsFunc(answersOf(sent), func(got *record.Peer) bool { return got.Err == "" }))
+	}
 	// Only the command of a server could run at another peer. Faults between steps are not meant to
 	// meet commands.
 	if met, waited := kills(); (met || waited) && f.coord.opt.Servers && f.coord.between == nil {
@@ -42,6 +46,15 @@ func (f *stepRunner) send(ctx context.Context, c *suite.Command) (crew.Commands,
 	trace, err := sent.Wait(c.Mode)
 	f.trace.Add(trace)
 	return sent, err
+}
+
+// answersOf returns the answers of commands that have ended.
+func answersOf(sent crew.Commands) []*record.Peer {
+	answers := make([]*record.Peer, len(sent))
+	for i := range sent {
+		answers[i] = sent.Answer(i)
+	}
+	return answers
 }
 
 func (f *stepRunner) commandLimit(c *suite.Command) time.Duration {
