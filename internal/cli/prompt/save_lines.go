@@ -106,7 +106,9 @@ func (p *Prompt) linesFor(line savedLine, step *suite.Step, passed bool, seen li
 	switch action := step.Action.(type) {
 	case *suite.Command, *suite.Capture:
 		m := commandLine.FindStringSubmatch(step.Text)
-		if m != nil && !step.Background && m[commandWho] != "any" {
+		if c, ok := action.(*suite.Capture); ok && (c.Path.V.Text != "" || !c.Path.Known()) {
+			line.variable, line.note = c.Variable, "not checked: the line selects a field"
+		} else if m != nil && !step.Background && m[commandWho] != "any" {
 			line.variable, line.who, line.command = m[commandVariable], m[commandWho], m[commandText]
 			if !passed {
 				return p.failedCommand(line, m[commandWithin], seen)
@@ -116,6 +118,8 @@ func (p *Prompt) linesFor(line savedLine, step *suite.Step, passed bool, seen li
 			// commandLine does not match a line that begins with "?" or "!".
 			line.note = `not checked: the line has "any", "?", "&" or a condition`
 		}
+	case *suite.Retry:
+		line.variable = action.Variable
 	case *suite.Expect:
 		m := expectLine.FindStringSubmatch(step.Text)
 		// An expectation that has timed out is saved with "never".

@@ -80,7 +80,7 @@ func (l Live) Snapshot(ctx context.Context, subject string) []record.Reading {
 		return nil
 	}
 	names := c.Servers()
-	probes, err := c.bindProbes(e.Probe, names, c.variable)
+	probes, err := c.bindProbes(e.Probe, names, c.Variable)
 	if err != nil {
 		return nil
 	}

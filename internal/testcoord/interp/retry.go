@@ -16,6 +16,10 @@ import (
 
 const retryPause = 100 * time.Millisecond
 
+// firstAttemptDivisor gives an attempt an eighth of the step's time. That doubles after each timeout,
+// so a command that needs almost half of the time passes at its third attempt.
+const firstAttemptDivisor = 8
+
 // runRetry runs a step that repeats a command at each peer until it passes, or until the timeout.
 // If the line has an "until" condition, the answer must also meet that.
 func (f *stepRunner) runRetry(ctx context.Context, r *suite.Retry) error {
@@ -36,11 +40,18 @@ func (f *stepRunner) runRetry(ctx context.Context, r *suite.Retry) error {
 	f.failure.timeout = want.Limit
 	ctx, cancel := context.WithTimeoutCause(ctx, want.Limit, fmt.Errorf("timed out after %s", want.Limit))
 	defer cancel()
-	first := f.coord.Send(ctx, f.names, lines)
+	var timeout time.Duration
+	if f.coord.suite.LimitsAttempts {
+		timeout = want.Limit / firstAttemptDivisor
+	}
+	first := f.sendAttempt(ctx, timeout, f.names, lines)
+	defer first.release()
 	f.signalStarted()
 	answers, stacks := make([]*record.Peer, len(f.names)), make([][]string, len(f.names))
 	err = f.forEachPeer(func(sub *stepRunner, i int) (err error) {
-		answers[i], stacks[i], err = sub.retry(ctx, lines[i], first[i:i+1], want.Want[i])
+		own := attempt{Commands: first.Commands[i : i+1], timeout: timeout, release: func() {}}
+		accept := func(got *record.Peer) error { return sub.acceptAnswer(got, want.Want[i], r.Assignment) }
+		answers[i], stacks[i], err = sub.retry(ctx, lines[i], own, accept)
 		if err != nil && len(f.names) > 1 {
 			sub.trace.Detail("%v", err)
 		}
@@ -50,6 +61,11 @@ func (f *stepRunner) runRetry(ctx context.Context, r *suite.Retry) error {
 		same := func(other []string) bool { return slices.Equal(record.Stack(other), record.Stack(stack)) }
 		if !slices.ContainsFunc(stacks[:i], same) { // many peers often have the same
 			f.trace.Details = append(f.trace.Details, stack...)
+		}
+	}
+	if err == nil && r.Variable != "" {
+		if err := f.assign(r.Assignment, answers); err != nil {
+			return err
 		}
 	}
 	if r.Until.V == nil {
@@ -68,10 +84,10 @@ func (f *stepRunner) runRetry(ctx context.Context, r *suite.Retry) error {
 }
 
 // retry runs the attempts at one peer. sent is the first attempt, which is already under way. It
-// repeats the command until it passes and its answer meets want, which may be nil. It returns the
+// repeats the command until it passes and accept returns nil for its answer. It returns the
 // last answer, and the stack of the first attempt that panicked or hung, preceded by a title line.
 func (f *stepRunner) retry(
-	ctx context.Context, line string, sent crew.Commands, want expect.Predicate,
+	ctx context.Context, line string, sent attempt, accept func(*record.Peer) error,
 ) (answer *record.Peer, stack []string, err error) {
 	var lastErr error = &record.Verdict{Summary: "the first attempt did not finish", Kind: crew.Timeout}
 	// slowest is the duration of the slowest attempt, and changedAt is when the answer last
@@ -81,6 +97,10 @@ func (f *stepRunner) retry(
 	for n := 1; ; n++ {
 		start := f.coord.Now()
 		trace, err := sent.Wait(crew.MustPass)
+		sent.release()
+		if crew.KindOf(err) == crew.Timeout { // the command may just be slow
+			sent.timeout *= 2
+		}
 		got, took := sent.Answer(0), f.coord.Now()-start
 		// The step's timeout often interrupts an attempt that was no slower than the others. Such
 		// an attempt did not hang, so its stack is not worth showing.
@@ -92,12 +112,8 @@ func (f *stepRunner) retry(
 			return got, stack, fmt.Errorf("%s: %w", got.Name, err)
 		}
 		slowest = max(slowest, took)
-		if err == nil && want != nil {
-			if lack := expect.Lacks(got, want); lack != nil {
-				err = &record.Verdict{Summary: lack.Error(), Kind: expect.WrongValue}
-			} else if f.coord.suite.Strict && expect.IsVoid(got, want) { // a later attempt may have a value
-				err = &record.Verdict{Summary: "the answer has no value", Kind: expect.NoValue}
-			}
+		if err == nil {
+			err = accept(got)
 		}
 		if err == nil {
 			f.trace.Add(trace)
@@ -118,8 +134,40 @@ func (f *stepRunner) retry(
 			f.addFailedOutputs(outputs)
 			return answer, stack, fmt.Errorf("%s: %w in %s: %w", got.Name, timeoutErr, phrase.Counted(n, "attempt"), lastErr)
 		}
-		sent = f.coord.Send(ctx, []string{got.Name}, []string{line})
+		sent = f.sendAttempt(ctx, sent.timeout, []string{got.Name}, []string{line})
 	}
+}
+
+// attempt is a command of a "retry" step that is under way.
+type attempt struct {
+	crew.Commands
+	timeout time.Duration // 0 if only the step has a timeout
+	release func()        // stops the timer
+}
+
+func (f *stepRunner) sendAttempt(ctx context.Context, timeout time.Duration, names, lines []string) attempt {
+	a := attempt{timeout: timeout, release: func() {}}
+	if timeout > 0 {
+		late := fmt.Errorf(`an attempt was not done within %s; a longer "within" gives it more time`, timeout)
+		ctx, a.release = context.WithTimeoutCause(ctx, timeout, late)
+	}
+	a.Commands = f.coord.Send(ctx, names, lines)
+	return a
+}
+
+// acceptAnswer returns an error unless an answer meets want, which may be nil, and has the field
+// that the step assigns.
+func (f *stepRunner) acceptAnswer(got *record.Peer, want expect.Predicate, to suite.Assignment) error {
+	if want != nil {
+		if lack := expect.Lacks(got, want); lack != nil {
+			return &record.Verdict{Summary: lack.Error(), Kind: expect.WrongValue}
+		}
+		if f.coord.suite.Strict && expect.IsVoid(got, want) { // a later attempt may have a value
+			return &record.Verdict{Summary: "the answer has no value", Kind: expect.NoValue}
+		}
+	}
+	_, err := f.pick(to, got)
+	return err
 }
 
 // addFailedOutputs adds the output of a failed attempt to the step, without that attempt's details.

@@ -39,7 +39,7 @@ type stepRunner struct {
 }
 
 func (c *Coordinator) newStepRunner(keepGoing bool) *stepRunner {
-	return &stepRunner{coord: c, vars: c.variable, jobs: &[]*backgroundStep{}, keepGoing: keepGoing, signalStarted: func() {}}
+	return &stepRunner{coord: c, vars: c.Variable, jobs: &[]*backgroundStep{}, keepGoing: keepGoing, signalStarted: func() {}}
 }
 
 // nested returns a stepRunner for the steps of a block.

@@ -13,16 +13,36 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// runCapture sets a variable to the result of a command, which must be the same at all peers.
+// runCapture sets a variable to the result of a command.
 func (f *stepRunner) runCapture(ctx context.Context, a *suite.Capture) error {
 	sent, err := f.send(ctx, &a.Command)
 	if err != nil {
 		return err
 	}
-	values := make([]command.Variable, len(f.names))
-	for i := range f.names {
-		got := sent.Answer(i)
-		values[i] = command.Variable{Text: record.Plain(got.Result, got.Output), Exact: record.Plain(got.Unshown.Exact, "")}
+	return f.assign(a.Assignment, answersOf(sent))
+}
+
+// pick returns the part of a peer's answer that an assignment selects.
+func (f *stepRunner) pick(a suite.Assignment, got *record.Peer) (command.Variable, error) {
+	path, err := a.Path.Bind(f.varsAt(got.Name))
+	if err != nil {
+		return command.Variable{}, err
+	}
+	value, err := path.Pick(record.Reply{Result: got.Result, Output: got.Output, Unshown: got.Unshown})
+	if err != nil {
+		return value, &record.Verdict{Summary: err.Error(), Kind: expect.NoValue}
+	}
+	return value, nil
+}
+
+// assign sets a variable to a value from the answers, which must be the same at all peers.
+func (f *stepRunner) assign(a suite.Assignment, answers []*record.Peer) (err error) {
+	values := make([]command.Variable, len(answers))
+	for i, got := range answers {
+		values[i], err = f.pick(a, got)
+		if err != nil {
+			return fmt.Errorf("%s: %w", got.Name, err)
+		}
 	}
 	// Exact is the full form of a value whose displayed Text hides something. Two values agree if
 	// either form is equal.
@@ -30,28 +50,29 @@ func (f *stepRunner) runCapture(ctx context.Context, a *suite.Capture) error {
 		return v.Text != values[0].Text && v.ExactText() != values[0].ExactText()
 	}
 	if slices.ContainsFunc(values, differs) {
-		out := &record.Verdict{Summary: "the peers do not agree on the value of $" + a.Name}
+		out := &record.Verdict{Summary: "the peers do not agree on the value of $" + a.Variable}
 		for i, name := range f.names {
 			out.Details = append(out.Details, fmt.Sprintf("%s has %s", name, strconv.Quote(phrase.Shorten(values[i].Text))))
 		}
 		return out
 	}
-	f.trace.Detail("%s = %s", a.Name, strconv.Quote(phrase.Shorten(values[0].Text)))
-	if len(values) > 1 && !expect.ProvesAgreement(sent.Answer(0)) {
+	f.trace.Detail("%s = %s", a.Variable, strconv.Quote(phrase.Shorten(values[0].Text)))
+	emptyField := a.Path.V.Text != "" && values[0].Text == ""
+	if len(values) > 1 && (emptyField || !expect.ProvesAgreement(answers[0])) {
 		warning := record.Valueless.At(f.names, "$%s is %s, which is empty or not shown in full, so the peers may differ",
-			a.Name, record.Quoted(values[0].Text))
+			a.Variable, record.Quoted(values[0].Text))
 		if err := f.warnOrFail([]record.Warning{warning.FailsStrict(expect.NoValue)}); err != nil {
 			return err
 		}
 	}
-	return f.coord.set(a.Name, values[0])
+	return f.coord.set(a.Variable, values[0])
 }
 
 // maxValue is the maximum length of a variable's value in bytes.
 const maxValue = 64 << 10
 
-// variable returns the value of a variable that a step or a param has set.
-func (c *Coordinator) variable(name string) (command.Variable, error) {
+// Variable returns the value of a variable that a step or a param has set.
+func (c *Coordinator) Variable(name string) (command.Variable, error) {
 	stored, _ := c.vars.Load(name)
 	value, ok := stored.(command.Variable)
 	if !ok {

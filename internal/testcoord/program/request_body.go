@@ -40,6 +40,9 @@ func withSampleValues(text string) string {
 	return text
 }
 
+// IsJSONTemplate reports whether a text is a JSON object or list once its variables have values.
+func IsJSONTemplate(text string) bool { return isJSON(withSampleValues(text)) }
+
 // bindJSON substitutes the variables in a JSON template. It escapes each argument, so that it
 // cannot break out of its string or value.
 func bindJSON(text string, vars escapedVars) (string, error) {

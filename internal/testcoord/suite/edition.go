@@ -44,7 +44,20 @@ func (p *parser) edition(l words.Line) (any, error) {
 	s := p.suite
 	s.Strict, s.Sending, s.Fast, p.impliesNeedsImages = true, true, true, true
 	s.Demands = Demands{SteadyService: true, MonotonicReads: true, Responses: true, NoHandlerPanics: true}
+	s.LimitsAttempts, p.jsonSyntax = true, true
+	if p.jsonAsWords != nil {
+		return nil, words.ErrorAt(l.Col(0), "", "%q changes the meaning of %s; move it before that line", Edition, *p.jsonAsWords)
+	}
 	return nil, l.MustEndAt(2)
+}
+
+// readsJSON reports whether "json PATH" in an assignment selects a field, and a JSON body keeps its
+// quotes. l is a line that depends on it, so a later "edition" line must not change the answer.
+func (p *parser) readsJSON(l words.Line) bool {
+	if !p.jsonSyntax && p.jsonAsWords == nil {
+		p.jsonAsWords = &sourcePos{p.file, l.No}
+	}
+	return p.jsonSyntax
 }
 
 // needsImages reports whether the lines so far forbid replacing an image by local programs or files.

@@ -45,6 +45,8 @@ func (p *parser) codeAfter(before []command.Word) command.CodeExtent {
 	}
 	l = l.Part(0, name)
 	switch k := p.kindOf(l.First()); {
+	case l.Is(1, "=") && l.Is(2, "retry"):
+		return command.CodeWord
 	case l.Is(1, "="):
 		l = l.After(2)
 	case l.Is(0, "!"), l.Is(0, "?"):

@@ -46,6 +46,7 @@ type parserPosition struct {
 // symbolTable has what earlier lines have declared.
 type symbolTable struct {
 	vars        map[string]*parsedVariable
+	firstSet    map[string]*Step // the first assignment to each variable
 	rules       map[string]*declaredRule
 	headerLines map[string]int          // the line number of each header keyword, to reject duplicates
 	scripts     map[string][]ScriptLine // the commands of executed files, by the name of the file
@@ -58,15 +59,18 @@ type symbolTable struct {
 type parsedSoFar struct {
 	stepsBySource   map[expect.Source]*Step // the step that each line of the files became
 	texts           map[string]int          // how many steps have each text
-	reportedMissing map[sourcePos]bool      // lines already reported for a command that a peer lacks
+	reportedMissing map[sourcePos]bool      // lines already reported for a command that cannot run
 	headerNeeds     []Ability               // what the header lines require of the runner
+	linesRead       int                     // in all files
 	hasSteps        bool                    // whether the current file has a step
 	hasBackground   bool                    // whether a step runs in the background
 	queriesPeers    bool                    // whether a step needs an answer or an event of a peer
 	namesPeers      bool                    // whether a step names peers
 
-	impliesNeedsImages bool   // whether the edition implies "needs images"
-	unknownEdition     *Error // the error for an edition that this release lacks, or nil
+	impliesNeedsImages bool       // whether the edition implies "needs images"
+	jsonSyntax         bool       // see readsJSON
+	jsonAsWords        *sourcePos // a line that jsonSyntax would have changed, or nil
+	unknownEdition     *Error     // the error for an edition that this release lacks, or nil
 }
 
 // deferredChecks is the work that must wait until all lines have been read.

@@ -100,6 +100,7 @@ func (p *parser) findRule(l words.Line) (expect.Probe, error) {
 		return expect.Probe{}, nil
 	case declared != nil:
 		p.checkHasCommand(l, p.commandName(declared.command))
+		p.checkVariablesSet(l, p.commandName(declared.command))
 		probe, _ := p.probes().SuiteRule(name, declared.command, declared.jq)
 		return probe, nil
 	case found:

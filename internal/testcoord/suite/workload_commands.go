@@ -3,6 +3,7 @@ package suite
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/phrase"
@@ -132,6 +133,8 @@ func (p *parser) jobs(l words.Line) ([]workload.Job, error) {
 			err = words.ErrorAt(l.Col(i-1), "", "a command with spaces must be quoted; write %s", command.Quote(joined))
 		case slices.Contains(requests, name) && i+1 < len(l.Words):
 			given[name] = l.Words[i+1]
+			commandName, _, _ := strings.Cut(given[name].Text, " ")
+			p.checkVariablesSet(l.After(i+1), commandName) // a line with variables gets no other check of its commands
 		default:
 			err = readSetting(s, l, i, append([]string{"at"}, requests...)...)
 		}
