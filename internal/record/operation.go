@@ -57,6 +57,8 @@ type Operation struct {
 	// ConnectionCut is set if a fault cut a connection of the command, so that its result is not
 	// trusted. PassedButCut is set if its program succeeded anyway, as after a retry. Neither is stored.
 	ConnectionCut, PassedButCut bool `json:"-"`
+	// Status is the HTTP status with which a request has failed, or 0. It is not stored.
+	Status int `json:"-"`
 }
 
 // Decided returns the operation with its Outcome set. If that is empty, it is derived from the

@@ -16,6 +16,14 @@ import (
 // some commands on behalf of a peer: those of Program.Commands, such as an HTTP request to the
 // server, and the queries for its resource usage (gauges) and its traffic counters.
 
+// StatusError is the error of an HTTP request whose answer has a status of 400 or more.
+type StatusError struct {
+	Status int
+	Text   string
+}
+
+func (e *StatusError) Error() string { return e.Text }
+
 // runsAtCoordinator reports whether the coordinator runs this line for a peer.
 func (c *Crew) runsAtCoordinator(p *peer, line string) bool {
 	if line == agent.TrafficQuestion {
@@ -68,6 +76,9 @@ func (c *Crew) runAtCoordinator(k *call, line string) {
 		}
 		if failed, ok := errors.AsType[*OutputError](o.Err); ok && !k.outsideSuite {
 			k.setFailedOutput(failed.Output)
+		}
+		if failed, ok := errors.AsType[*StatusError](o.Err); ok {
+			k.status = failed.Status
 		}
 		if errors.Is(o.Err, ErrNotRun) {
 			k.err = o.Err

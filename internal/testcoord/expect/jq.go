@@ -23,6 +23,8 @@ type JQ struct {
 	reads []string
 	// paths lists the plain paths that it reads.
 	paths []JQPath
+	// variables lists the names that the caller defines, without "$".
+	variables []string
 	// takesEmpty is set if the expression itself tests for empty answers, which then count as
 	// values.
 	takesEmpty bool
@@ -31,8 +33,8 @@ type JQ struct {
 // asksIfEmpty matches a formatted expression that tests whether an answer is null or empty, or takes its length.
 var asksIfEmpty = regexp.MustCompile(`\. (==|!=|//) (null|""|\[\])|(\(|; |\.\[\] \| )length\b`)
 
-// ParseJQ returns an error unless an expression can run.
-func ParseJQ(src string) (*JQ, error) {
+// ParseJQ returns an error unless an expression can run with these variables.
+func ParseJQ(src string, variables ...string) (*JQ, error) {
 	src = strings.TrimPrefix(src, "\ufeff")
 	query, err := gojq.Parse(src)
 	if wrong, ok := errors.AsType[*gojq.ParseError](err); ok && strings.Contains(src, "\n") {
@@ -42,17 +44,30 @@ func ParseJQ(src string) (*JQ, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := gojq.Compile(query); err != nil {
+	if _, err := gojq.Compile(query, withVariables(variables)); err != nil {
 		return nil, err
 	}
 	reads, paths, takesEmpty := fieldsRead(query), plainPaths(query), asksIfEmpty.MatchString(query.String())
-	return &JQ{query: guarded(query), reads: reads, paths: paths, takesEmpty: takesEmpty}, nil
+	return &JQ{query: guarded(query), reads: reads, paths: paths, variables: variables, takesEmpty: takesEmpty}, nil
+}
+
+func withVariables(names []string) gojq.CompilerOption {
+	return gojq.WithVariables(phrase.Each(names, func(name string) string { return "$" + name }))
 }
 
 // check runs the expression on the answers, with limits on its steps and memory. It returns nil if
 // the rule holds.
 func (e *JQ) check(ctx context.Context, answers map[string]json.RawMessage) error {
+	return e.checkWith(ctx, answers, nil)
+}
+
+// checkWith is like check, with the values of the variables.
+func (e *JQ) checkWith(ctx context.Context, answers, variables map[string]json.RawMessage) error {
 	input, err := decodeAll(answers)
+	if err != nil {
+		return err
+	}
+	byName, err := decodeAll(variables)
 	if err != nil {
 		return err
 	}
@@ -60,11 +75,12 @@ func (e *JQ) check(ctx context.Context, answers map[string]json.RawMessage) erro
 	for _, answer := range answers {
 		b.maxBytes += valueBytesPerInputByte * len(answer)
 	}
-	code, err := gojq.Compile(e.query, b.guards()...)
+	code, err := gojq.Compile(e.query, append(b.guards(), withVariables(e.variables))...)
 	if err != nil {
 		return err
 	}
-	return checkResults(code.RunWithContext(b, input))
+	values := phrase.Each(e.variables, func(name string) any { return byName[name] })
+	return checkResults(code.RunWithContext(b, input, values...))
 }
 
 // decodeAll returns the answers as gojq needs them. Large integers keep all their digits.

@@ -17,16 +17,17 @@ func (p JQPath) String() string { return "." + strings.Join(p, ".") }
 // In reports whether the answer in a sample has the path. An explicit null counts, because it shows
 // that the path is spelled correctly.
 func (p JQPath) In(s Sample) bool {
-	if p[0] != s.Peer {
-		return false
-	}
-	value := json.RawMessage(s.State)
+	return p[0] == s.Peer && len(p.below(json.RawMessage(s.State))) > 0
+}
+
+// below follows the rest of the path from the value of its first name. It returns nil if a field is missing.
+func (p JQPath) below(value json.RawMessage) json.RawMessage {
 	for _, name := range p[1:] {
 		var fields map[string]json.RawMessage
 		_ = json.Unmarshal(value, &fields) // other values have no fields
 		value = fields[name]
 	}
-	return len(value) > 0
+	return value
 }
 
 // plainPaths returns the plain paths that an expression reads. It does not look into functions and

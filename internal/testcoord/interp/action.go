@@ -54,6 +54,8 @@ func (f *stepRunner) run(ctx context.Context, action any) error { //nolint:funle
 		return f.runHealFault(ctx, a)
 	case *suite.MeasureValue:
 		return f.runMeasureValue(ctx, a)
+	case *suite.Mix:
+		return f.runMix(ctx, a)
 	case *suite.Outage:
 		return f.runOutage(ctx, a)
 	case *suite.Rate:

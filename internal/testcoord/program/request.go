@@ -172,7 +172,8 @@ func send(r *http.Request, dial func(ctx context.Context, network, addr string) 
 	_, err = io.Copy(body, answer.Body)
 	switch text := body.String(); {
 	case answer.StatusCode >= http.StatusBadRequest:
-		return nil, errors.New(strings.TrimSuffix(phrase.Clean(answer.Status)+": "+body.shortened(), ": "))
+		text = strings.TrimSuffix(phrase.Clean(answer.Status)+": "+body.shortened(), ": ")
+		return nil, &crew.StatusError{Status: answer.StatusCode, Text: text}
 	case err != nil:
 		return nil, fmt.Errorf("read the answer: %w", err)
 	case isJSON(text):

@@ -56,7 +56,7 @@ func (s *Suite) ParseMore(text string) (forget func(), err error) {
 func (s *Suite) Unfinished(text string) bool {
 	open := 0
 	for line := range strings.Lines(text) {
-		typed := slices.DeleteFunc(strings.Fields(line), func(word string) bool { return strings.HasPrefix(word, "[") }) // conditions
+		typed := fieldsWithoutConditions(line)
 		switch {
 		case len(typed) == 0:
 		case typed[0] == "end":
@@ -66,4 +66,8 @@ func (s *Suite) Unfinished(text string) bool {
 		}
 	}
 	return open > 0
+}
+
+func fieldsWithoutConditions(line string) []string {
+	return slices.DeleteFunc(strings.Fields(line), func(word string) bool { return strings.HasPrefix(word, "[") })
 }

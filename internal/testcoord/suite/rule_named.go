@@ -70,7 +70,7 @@ func (p *parser) declareRule(l words.Line) (any, error) {
 }
 
 // readJQ compiles the expression in "jq EXPRESSION" or "jq FILE".
-func (p *parser) readJQ(l words.Line) (jq *expect.JQ, err error) {
+func (p *parser) readJQ(l words.Line, variables ...string) (jq *expect.JQ, err error) {
 	src, name := l.Words[1].Text, "jq"
 	if strings.EqualFold(filepath.Ext(src), ".jq") {
 		name = p.relativeToFile(src)
@@ -78,7 +78,7 @@ func (p *parser) readJQ(l words.Line) (jq *expect.JQ, err error) {
 			return nil, err
 		}
 	}
-	if jq, err = expect.ParseJQ(src); err != nil {
+	if jq, err = expect.ParseJQ(src, variables...); err != nil {
 		return nil, words.ErrorAt(l.Col(1), "", "%s: %s", name, err)
 	}
 	return jq, nil

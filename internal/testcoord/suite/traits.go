@@ -18,11 +18,12 @@ const (
 	NeverFails                     // it only records whether something was true
 	Heading                        // it begins a section, and does nothing
 
-	HasBody     // it begins a block
-	Repeats     // its block is a loop
-	Concurrent  // the lines of its block run at the same time
-	ListsFaults // the lines of its block are timed faults, not steps
-	RunsLast    // its block runs at the end of the run
+	HasBody       // it begins a block
+	Repeats       // its block is a loop
+	Concurrent    // the lines of its block run at the same time
+	ListsFaults   // the lines of its block are timed faults, not steps
+	ListsRequests // the lines of its block are the requests of a workload, not steps
+	RunsLast      // its block runs at the end of the run
 )
 
 // Is reports whether the step has any of these traits.

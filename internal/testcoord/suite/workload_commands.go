@@ -32,13 +32,10 @@ var requestsOf = map[string][]string{workload.Register: {"read", "write", "cas"}
 func (p *parser) commandWorkload(l words.Line) (any, error) {
 	w := &CommandWorkload{At: words.Known(words.Peers{All: true}), Skipped: p.skipped()}
 	l, who := p.cutAt(l)
-	if len(who.Words) > 0 {
-		if err := p.parseStepPeers(who.After(1)); err != nil {
-			return nil, err
-		}
-		// parseStepPeers has stored its result in the step.
-		w.At, p.step.Peers = *p.step.Peers, nil // the peers need not run when the step begins
-	} else if p.Names.HasClients {
+	if err := p.readAt(who, &w.At); err != nil {
+		return nil, err
+	}
+	if len(who.Words) == 0 && p.Names.HasClients {
 		p.selectClients(l, &w.At)
 	}
 	p.selected = &w.At // for checkSelected
@@ -50,17 +47,35 @@ func (p *parser) commandWorkload(l words.Line) (any, error) {
 		return w, err
 	}
 	job := w.Jobs.V[0]
+	p.checkWorkloadPeers(l, who, &w.At, job.Settings)
+	return w, p.checkConcurrentWorkloads(job)
+}
+
+// readAt parses "at WHO" into at. It does nothing if who has no words.
+func (p *parser) readAt(who words.Line, at *words.Value[words.Peers]) error {
+	if len(who.Words) == 0 {
+		return nil
+	}
+	if err := p.parseStepPeers(who.After(1)); err != nil {
+		return err
+	}
+	// parseStepPeers has stored its result in the step.
+	*at, p.step.Peers = *p.step.Peers, nil // the peers need not run when the step begins
+	return nil
+}
+
+// checkWorkloadPeers reports an error after the last line if the peers of a workload do not fit its settings.
+func (p *parser) checkWorkloadPeers(l, who words.Line, at *words.Value[words.Peers], s workload.Settings) {
 	p.atEnd(l, func() error {
 		if len(p.Names.Peers) == 0 {
 			return words.ErrorAt(l.Col(0), "", "a workload needs peers; before the first step, write: peers alice bob")
 		}
-		peers := w.At.V.Of(p.servers())
+		peers := at.V.Of(p.servers())
 		if len(peers) == 0 {
 			return words.ErrorAt(who.Col(1), "", "the selection excludes all peers")
 		}
-		return job.Check(len(peers))
+		return s.Check(len(peers))
 	})
-	return w, p.checkConcurrentWorkloads(job)
 }
 
 // checkConcurrentWorkloads returns an error if a job collides with a workload that may still run.

@@ -16,7 +16,7 @@ func BenchmarkRegisterWithCas(b *testing.B) {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			h := &history{lab: newLab(maelstrom.New(maelstrom.Config{}))}
 			h.Name, h.Commands = Register, Commands{"read": "get", "write": "put $VALUE", "cas": "cas $OLD $VALUE"}
-			w := &commandRegister{commandRun: &commandRun{history: h}}
+			w := &commandRegister{commandRun: &commandRun{sender: &sender{history: h}}}
 			for value := 2; len(h.ops) < n; value += 2 {
 				read, swap := readKey(1), newRequest("cas", fields{"key": 1, "from": value - 2, "value": value + 1})
 				read.value, swap.reply = new(value), casNotSwapped

@@ -9,6 +9,8 @@
 //		Commands: workload.Commands{"read": "kv get k$KEY", "write": "kv set k$KEY $VALUE"},
 //	})
 //
-// Both decide the outcome of each operation, and then write it to the record of the run. So the
+// RunMix sends the commands of a block, in the workload Mix.
+//
+// All decide the outcome of each operation, and then write it to the record of the run. So the
 // verdict and the report are based on the same operations.
 package workload

@@ -31,7 +31,7 @@ type openRequest struct {
 }
 
 // try runs the command of o until it ends or times out. malformed is as in Lab.Try.
-func (r *commandRun) try(ctx context.Context, o *operation, line string) (result record.Operation, malformed bool) {
+func (r *sender) try(ctx context.Context, o *operation, line string) (result record.Operation, malformed bool) {
 	timeout := fmt.Errorf("not done within %s", r.Within)
 	limited, stop := context.WithTimeoutCause(ctx, r.Within, timeout)
 	defer stop()
@@ -60,7 +60,7 @@ func (r *commandRun) try(ctx context.Context, o *operation, line string) (result
 
 // checkOpenRequests waits for the open requests. It replaces a pass with a failure if one of them
 // does not end in time, and no fault excuses that.
-func (r *commandRun) checkOpenRequests(ctx context.Context, found record.Verdict) record.Verdict {
+func (r *sender) checkOpenRequests(ctx context.Context, found record.Verdict) record.Verdict {
 	if found.Result != record.CheckPassed || r.strictWarnings != nil || len(r.open) == 0 {
 		return found
 	}
@@ -91,7 +91,7 @@ func (r *commandRun) checkOpenRequests(ctx context.Context, found record.Verdict
 
 // stillOpen returns the open requests that no fault excuses, oldest first. It also counts the others,
 // and returns the fault that excuses one of them.
-func (r *commandRun) stillOpen() (owed []openRequest, excused int, excuse string) {
+func (r *sender) stillOpen() (owed []openRequest, excused int, excuse string) {
 	faults := r.faults()
 	explain := r.explainer(faults.Active().WithoutDeaths())
 	for _, o := range r.open {

@@ -57,19 +57,6 @@ func (w *commandSet) readLate(
 	return passed
 }
 
-// awaitEndOfRecovery waits until the recovery time has passed since the end of the load, and since
-// a fault last began or ended.
-func (w *commandSet) awaitEndOfRecovery(ctx context.Context, loadEnd time.Duration) {
-	defer w.lab.Calm(ctx)()
-	for {
-		w.awaitRepairs(ctx)
-		left := max(loadEnd, lastChange(w.faults())) + w.Recovery - w.lab.Now()
-		if left <= 0 || sleep.For(ctx, left) != nil {
-			return
-		}
-	}
-}
-
 func (w *commandSet) repeatedValues() []trackedValue {
 	return slices.DeleteFunc(slices.Clone(w.values.all), func(v trackedValue) bool { return v.repeated == nil })
 }

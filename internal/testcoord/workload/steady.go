@@ -26,13 +26,18 @@ const (
 // sendFunc sends request number n of a series to a peer, and returns it when it has ended.
 type sendFunc func(peer string, n int) *operation
 
-// checkSteadyService sets h.recoveryFailure unless each peer that must answer serves a series. A
-// series that begins within the recovery time may finish, so slow answers fail nothing.
+// checkSteadyService requires a series of requests, if the job demands one.
 func (h *history) checkSteadyService(ctx context.Context, send sendFunc) {
 	failsAnyway := h.unwritable || h.recoveryFailure != nil || h.strictWarnings != nil
-	if !h.SteadyService || failsAnyway || len(h.acknowledged()) == 0 {
-		return
+	if h.SteadyService && !failsAnyway && len(h.acknowledged()) > 0 {
+		h.requireSeries(ctx, "requests", send)
 	}
+}
+
+// requireSeries sets h.recoveryFailure unless each peer that must answer serves a series. A series
+// that begins within the recovery time may finish, so slow answers fail nothing. units names what
+// send sends.
+func (h *history) requireSeries(ctx context.Context, units string, send sendFunc) {
 	defer sleep.PauseTimeout(ctx)()
 	defer func(before bool) { h.probing = before }(h.probing)
 	h.probing = true
@@ -44,10 +49,10 @@ func (h *history) checkSteadyService(ctx context.Context, send sendFunc) {
 	})
 	switch failed := h.unexcusedSilences(ends); {
 	case len(failed) > 0:
-		h.recoveryFailure = new(h.unsteadyVerdict(failed, !nobodyAnswered(ends), h.ops[first:]))
+		h.recoveryFailure = new(h.unsteadyVerdict(units, failed, !nobodyAnswered(ends), h.ops[first:]))
 	case nobodyAnswered(ends):
-		const text = "no peer served %d requests in a row; end all faults before the workload ends"
-		h.recoveryFailure = new(h.excusedVerdict(text, seriesLength))
+		const text = "no peer served %d %s in a row; end all faults before the workload ends"
+		h.recoveryFailure = new(h.excusedVerdict(text, seriesLength, units))
 		h.recoveryFailure.Details = []string{h.errorOf(ends[0])}
 	default:
 		h.noteExcused(ends)
@@ -100,7 +105,7 @@ func (h *history) seriesGap() time.Duration {
 
 // unsteadyVerdict returns the failure for peers that have not served a series. failed has their
 // last requests, and sent those of all series.
-func (h *history) unsteadyVerdict(failed []*operation, othersServe bool, sent []*operation) record.Verdict {
+func (h *history) unsteadyVerdict(units string, failed []*operation, othersServe bool, sent []*operation) record.Verdict {
 	const most = 10
 	peers := phrase.Each(failed, func(o *operation) string { return o.Peer })
 	counts, byType := count(slices.DeleteFunc(slices.Clone(sent), func(o *operation) bool { return o.Peer != peers[0] }))
@@ -112,7 +117,7 @@ func (h *history) unsteadyVerdict(failed []*operation, othersServe bool, sent []
 	if othersServe && failed[0].stores() && byType[failed[0].Type].answered == 0 {
 		help = `if only a leader takes writes, add "serving any"`
 	}
-	v := failedVerdict(noRecovery, help, details, "%s did not serve %d requests in a row", phrase.Ranges(peers), seriesLength)
+	v := failedVerdict(noRecovery, help, details, "%s did not serve %d %s in a row", phrase.Ranges(peers), seriesLength, units)
 	v.Evidence = evidence(shown...)
 	// However mild such a fault is, a correct service may pass its errors on.
 	cutting := []network.FaultKind{network.Hangup, network.Truncate, network.Handshake}
