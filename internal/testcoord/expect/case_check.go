@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -68,6 +69,13 @@ func (env *Env) ReadCaseCheck(l words.Line) (*CaseCheck, error) {
 	}
 	test, err := words.Check(l, func(l words.Line) (Comparison, error) { return env.ReadComparison(l, "json state = paid") })
 	c.test = &test
+	if i := findWord(l, 2, "within", "json", "jq", "output"); i < len(l.Words) {
+		const text = "unexpected %q: the line must end with its value; to compare it as text, quote the value"
+		return nil, words.ErrorAt(l.Col(i), "", text, l.Words[i].Text)
+	}
+	if err == nil && test.V.Doubt != "" { // the service would get the blame
+		err = words.ErrorAt(l.Col(1), "", "%s", test.V.Doubt)
+	}
 	return c, cmp.Or(err, checkColumn(c.path, test.V, l.After(1)))
 }
 
@@ -144,10 +152,7 @@ func (e *JQ) evaluateCase(ctx context.Context, a CaseAnswer) (found CaseResult, 
 	input := map[string]json.RawMessage{"answer": json.RawMessage(wholeAnswer(replyOf(a.Text)))}
 	input["ok"], _ = json.Marshal(a.OK) // these maps always have a JSON form
 	input["unknown"], _ = json.Marshal(a.Unknown)
-	all, _ := json.Marshal([]any{input, a.Own})
-	found.Present = slices.DeleteFunc(slices.Clone(e.reads), func(name string) bool {
-		return !Sample{State: string(all)}.HasField(name)
-	})
+	found.Present = e.namesPresent(input, a.Own)
 	var values []string
 	for _, p := range e.paths {
 		value := p.below(input[p[0]])
@@ -167,6 +172,18 @@ func (e *JQ) evaluateCase(ctx context.Context, a CaseAnswer) (found CaseResult, 
 		found.Wrong = errors.New(strings.Join(append([]string{phrase.Shorten(err.Error())}, values...), "; "))
 	}
 	return found, nil
+}
+
+// namesPresent returns those of the fields that the expression reads which exist at some depth. The
+// names of variables and of unused counts are left out, so that they cannot hide a typo.
+func (e *JQ) namesPresent(input, variables map[string]json.RawMessage) []string {
+	used := maps.Clone(input)
+	maps.DeleteFunc(used, func(name string, _ json.RawMessage) bool {
+		return name != "answer" && !slices.Contains(e.reads, name)
+	})
+	all, _ := json.Marshal([]any{used, slices.Collect(maps.Values(variables))}) // all parts are JSON
+	whole := Sample{State: string(all)}
+	return slices.DeleteFunc(slices.Clone(e.reads), func(name string) bool { return !whole.HasField(name) })
 }
 
 // readsWholeAnswer reports whether the expression uses .answer itself, and not only its fields.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/phrase"
@@ -125,6 +126,10 @@ func isAboutAnswer(w command.Word) bool {
 	return isComparing(w) || slices.Contains([]string{"json", "jq", "output", "==", "within"}, w.Raw)
 }
 
+func usesCaseValue(w command.Word) bool {
+	return w.Open && strings.Contains(w.Text, words.Variable(workload.CaseValue))
+}
+
 // mixAssignment parses "NAME = COMMAND [json PATH]".
 func (p *parser) mixAssignment(l words.Line, line *workload.MixLine) error {
 	m, name := p.openMix(), l.First()
@@ -155,6 +160,8 @@ func (p *parser) mixCheck(l words.Line, line *workload.MixLine) error {
 	switch {
 	case err != nil:
 		return err
+	case slices.ContainsFunc(rest.Words, usesCaseValue):
+		return words.ErrorAt(rest.Col(0), "", "$VALUE is new in each request, so no answer has it; send and compare $KEY")
 	case !rest.Is(0, "jq"):
 		line.Check, err = p.ReadCaseCheck(rest)
 		return err
@@ -168,6 +175,8 @@ func (p *parser) mixCheck(l words.Line, line *workload.MixLine) error {
 	}
 	p.atEnd(l, func() (err error) { // it may count the commands of later lines
 		commands := phrase.Each(m.Block.Load(), func(l *workload.MixLine) string { return l.Name })
+		slices.Sort(commands)
+		commands = phrase.Without(slices.Compact(commands), []string{""}) // a wrong line has no name
 		if line.Check, err = jq.CaseCheck(commands); err != nil {
 			return words.ErrorAt(rest.Col(1), "", "jq: %s", err)
 		}

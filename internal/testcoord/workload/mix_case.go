@@ -70,6 +70,7 @@ func (r *mixRun) send(ctx context.Context, c *mixCase, l *MixLine, peer string) 
 	bound, err := l.Command.Bind(vars)
 	if err != nil {
 		r.abort(err)
+		q.Err = err.Error()
 		return q
 	}
 	r.add(q.operation, func() {

@@ -63,6 +63,9 @@ func (r *mixRun) checkCases(ctx context.Context) *mixRequest {
 	}
 	all.Wait()
 	ends = slices.DeleteFunc(ends, func(q *mixRequest) bool { return q == nil })
+	if r.Serving == "any" && slices.ContainsFunc(ends, r.holds) { // a follower may reject requests
+		ends = slices.DeleteFunc(ends, func(q *mixRequest) bool { return q.rejected && !r.findsNothing(q) })
+	}
 	asked := phrase.Each(ends, func(q *mixRequest) *operation { return q.operation })
 	if i := slices.IndexFunc(ends, func(q *mixRequest) bool { return q.answered() && !r.holds(q) }); i >= 0 {
 		return ends[i]

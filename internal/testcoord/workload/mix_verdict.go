@@ -41,9 +41,8 @@ func (r *mixRun) failedCheckVerdict(q *mixRequest) record.Verdict {
 	severe := slices.IndexFunc(active, fault.Severe)
 	switch {
 	case q.answered() && r.hasGap(q.line):
-		v = r.gapVerdict(q.line)
-		// It may also be a service that has lost everything, so a search must not tolerate it.
-		v.Result, v.Details = record.Undecided, nil
+		v = r.failingGapVerdict(q.line)
+		v.Details = nil // the case shows the error
 	case severe >= 0 && (q.answered() || !slices.Contains(r.mustAnswer(), q.Peer)):
 		v.Result, v.Kind = record.Undecided, ""
 		v.Help = fmt.Sprintf("end %q before the workload ends", active[severe].Text)
@@ -58,9 +57,18 @@ func (r *mixRun) failedCheckVerdict(q *mixRequest) record.Verdict {
 // unservedVerdict returns the verdict for a peer that has not served its series.
 func (r *mixRun) unservedVerdict() record.Verdict {
 	if q := r.unserved; q.rejected && !r.coverage[q.line].passed {
-		return r.gapVerdict(q.line)
+		return r.failingGapVerdict(q.line)
 	}
 	return *r.recoveryFailure
+}
+
+// failingGapVerdict returns the verdict for a line that has never worked, and has to work after the
+// faults. That may be a typo, or a service that an early fault has broken for good. So a search must
+// not tolerate it.
+func (r *mixRun) failingGapVerdict(l *MixLine) record.Verdict {
+	v := r.gapVerdict(l)
+	v.Result = record.Undecided
+	return v
 }
 
 // withCase adds the case of a failed request to a verdict: its requests, and the faults among them.
