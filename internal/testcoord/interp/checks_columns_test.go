@@ -179,7 +179,10 @@ func (p *play) numbered(line string) string {
 
 // use adds the check, and returns the numbers of its lines.
 func (p *play) use(end string) (numbers []int) {
-	for line := range strings.SplitSeq(p.numbered(p.line)+end, " / ") {
+	lines := strings.Split(p.numbered(p.line), " / ")
+	last := len(lines) - 1
+	lines[pick(lines[last] == "end", 0, last)] += end // a block has its "&" in the first line
+	for _, line := range lines {
 		p.add(line)
 		numbers = append(numbers, len(p.lines))
 	}

@@ -276,10 +276,13 @@ func workloadChecks() []check {
 		return c
 	}
 	const rest = "rate [60] recovery 1s for 1s"
+	const mix = "workload mix [at WHO] [SETTING VALUE]… [for D] … end"
 	all := []check{
 		load(workload.Register, "read [get] write [put] at [trio] "+rest,
 			`workload register read "COMMAND" write "COMMAND" [cas "COMMAND"] [at WHO] [for D]`, ""),
 		load(workload.Set, "add [add] read [list] at [trio] "+rest, `workload set add "COMMAND" read "COMMAND" [at WHO] [for D]`, ""),
+		load(workload.Mix, "at [trio] "+rest+" / put $KEY [1] / expect get $KEY output = [1] / end", mix, ""),
+		load(workload.Mix, "at [trio] "+rest+" / put $KEY [1] / expect get $KEY jq '.answer == 1' / end", mix, ""),
 		atClients(workload.Register, rest, "lin-kv"),
 		atClients(workload.Set, rest, "g-set"),
 	}
@@ -314,5 +317,13 @@ func demandChecks() []check {
 		}
 	}
 	const requests = "program server\ncommand add value = POST http://localhost/$value\ncommand list = GET http://localhost/"
-	return []check{demand("errors", set, ""), demand("errors", register, ""), demand("gaps", set, ""), demand("a hang", set, requests)}
+	mix := func(defect, header string) check {
+		c := demand(defect, "mix", header)
+		c.line = strings.Replace(c.line, "[200]", "[60]", 1) + " / add $KEY / end"
+		return c
+	}
+	return []check{
+		demand("errors", set, ""), demand("errors", register, ""), demand("gaps", set, ""), demand("a hang", set, requests),
+		mix("errors", ""), mix("a hang", requests),
+	}
 }

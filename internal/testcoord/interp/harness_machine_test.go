@@ -26,6 +26,8 @@ type fakeRunner struct {
 	stubborn map[string]bool
 	// startTakes is the time until a peer attaches.
 	startTakes time.Duration
+	// exitTakes is the time that a process runs on after it has detached.
+	exitTakes time.Duration
 	// options are for the agents of all peers.
 	options []agent.Option
 	// keep is the size of each peer's event log; 0 means the default.
@@ -117,6 +119,7 @@ func (r *fakeRunner) Start(_ context.Context, name string, _ crew.Machine) (crew
 		}
 		x := &command.Executor{Table: fakeTable(l.fakePeer)}
 		_, err := agent.Attach(ctx, r.client, &testcoordv1.Hello{Name: name}, x, l.log, r.options...)
+		time.Sleep(r.exitTakes)
 		if r.stubborn[name] {
 			<-l.killed
 		}

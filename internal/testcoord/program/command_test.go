@@ -111,6 +111,8 @@ func TestRequests(t *testing.T) {
 	}
 	if _, o := execute(t.Context(), m, "", "GET http://h/none", ""); fmt.Sprint(o.Err) != "404 Not Found: no such note" || command.NoEffect(o.Err) {
 		t.Errorf("got error %v, want the status and the body", o.Err)
+	} else if failed, ok := errors.AsType[*crew.StatusError](o.Err); !ok || failed.Status != http.StatusNotFound {
+		t.Errorf("got error %#v, want the status as a value", o.Err)
 	}
 	server.Close()
 	if _, o := execute(t.Context(), m, "", "PUT http://h/", ""); !command.NoEffect(o.Err) {
