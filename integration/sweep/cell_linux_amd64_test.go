@@ -55,7 +55,7 @@ func (c cell) suite() string {
 	if c.check.clients {
 		peers, programs = peers+" c1 c2", servers+"\n"+clients
 	}
-	steps := c.check.steps + " " + c.addition.setting
+	steps := c.check.steps + " " + c.addition.setting + c.check.block
 	if c.addition.during != "" {
 		steps = "parallel\nbranch\n" + steps + "\nend\nbranch\n" + c.addition.during + "\nend\nend"
 	}

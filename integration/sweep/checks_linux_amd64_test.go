@@ -18,6 +18,7 @@ type check struct {
 	header    string
 	invariant string // comes before the steps, outside of any block
 	steps     string
+	block     string // the lines of the block that the last step opens, with its "end"
 }
 
 // correct stands for the store without a defect. Each check also runs with it.
@@ -57,6 +58,8 @@ var checks = []check{
 		name: "always", defects: "lose hang-b",
 		steps: "a put k 1\nexpect a,b always 1200ms answer get k = 1",
 	},
+	mix("mix", "put $KEY $KEY\nexpect get $KEY output = $KEY", "lose lose-late forget diverge hang-b errors-b refuse"),
+	mix("mix-load", "put $KEY $VALUE", "hang-b hang-all hang-once refuse-b never-write sporadic"),
 }
 
 const load = " rate 50 concurrency 2n recovery 3s for 1200ms"
@@ -71,6 +74,12 @@ func atClients(name, settings, defects string) check {
 	return check{name: "client-" + name, defects: defects, workload: name, clients: true, steps: steps}
 }
 
+// mix has enough concurrency to begin cases both before and after the defect.
+func mix(name, lines, defects string) check {
+	const steps = "workload mix at a,b rate 20 recovery 3s for 1200ms"
+	return check{name: name, defects: defects, workload: workload.Mix, steps: steps, block: "\n" + lines + "\nend"}
+}
+
 // inEdition adds the demands of the edition to a check.
 func inEdition(c check) check {
 	c.name, c.header = "edition-"+c.name, suite.Edition
@@ -79,7 +88,7 @@ func inEdition(c check) check {
 
 func TestEveryWorkloadHasItsRow(t *testing.T) {
 	t.Parallel()
-	for _, name := range append(workload.Names(), workload.Register, workload.Set) {
+	for _, name := range append(workload.Names(), workload.Register, workload.Set, workload.Mix) {
 		if !slices.ContainsFunc(checks, func(c check) bool { return c.workload == name }) {
 			t.Errorf("add the workload %s to the table checks, and its requests to testdata/store/data.go", name)
 		}
