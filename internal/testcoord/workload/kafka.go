@@ -115,6 +115,7 @@ func (w *kafka) perform(c *client, o *operation) {
 	commit := newRequest("commit_offsets", fields{"offsets": top})
 	if c.call(commit); !commit.Passed() {
 		o.Err = "commit_offsets: " + commit.Err
+		o.commitFailed = !commit.refusedWith(maelstrom.PreconditionFailed) // another client may be ahead
 	}
 }
 

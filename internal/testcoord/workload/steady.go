@@ -148,7 +148,12 @@ func (r *nodeRun) nextAt(node string, n int) *operation {
 	own := slices.DeleteFunc(slices.Clone(r.clients), func(c *client) bool { return c.node != node })
 	for {
 		own[n%len(own)].doNext()
-		if o := r.ops[len(r.ops)-1]; MustSucceed(o.Type) {
+		switch o := r.ops[len(r.ops)-1]; {
+		case o.commitFailed: // the checker still needs the poll as it is
+			failed := *o
+			failed.Outcome = record.OutcomeUnknown
+			return &failed
+		case MustSucceed(o.Type):
 			return o
 		}
 	}

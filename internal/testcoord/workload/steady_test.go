@@ -14,8 +14,8 @@ func TestNodesServeASeries(t *testing.T) {
 			withClients(t, name, func(l *lab) {
 				l.strict, l.steady = true, true
 				requests := 0
-				l.nodes.spoil = func(_ *shared, node string, _, answer object) {
-					if node != "n1" {
+				l.nodes.spoil = func(_ *shared, node string, request, answer object) {
+					if node != "n1" || request["type"] == listOffsets {
 						return
 					}
 					if requests++; broken && requests%5 == 0 {
