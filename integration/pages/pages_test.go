@@ -56,6 +56,21 @@ func TestServers(t *testing.T) {
 	}
 }
 
+// TestAPIs runs a shorter workload and fewer seeds than the page.
+func TestAPIs(t *testing.T) {
+	t.Parallel()
+	if err := native.Check(); err != nil {
+		t.Skip(err)
+	}
+	need.Programs(t, "python3")
+	adapt := strings.NewReplacer("peerlab ", program.Released(t)+" ", "1..20", "1..4")
+	page := strings.ReplaceAll(testfile.Read(t, "../../docs/apis.md"), "for 30s", "for 8s")
+	r := read(t, testfile.Temp(t, "apis.md", page), adapt.Replace, likeAnySeed)
+	if r.commands < 5 || r.files < 5 {
+		t.Errorf("found only %d commands and %d files", r.commands, r.files)
+	}
+}
+
 // TestScale studies smaller groups than the page. It runs peerlab in the checkout, where even a build with
 // -trimpath finds the source of its simulation.
 func TestScale(t *testing.T) {

@@ -27,7 +27,10 @@ var (
 func TestSuitesInTheManual(t *testing.T) {
 	need.Unix(t, "executable scripts")
 	dir := t.TempDir()
-	files := []string{"server", "server-1", "server-2", "migrate", "redis-cli", "python3", "server.py", "test_set.py", "ring.jq"}
+	files := []string{
+		"server", "server-1", "server-2", "migrate", "redis-cli", "python3",
+		"server.py", "shop.py", "test_set.py", "ring.jq",
+	}
 	for _, name := range files {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\ntrue\n"), 0o700); err != nil {
 			t.Fatal(err)
