@@ -88,7 +88,12 @@ func (b *block) line(keyword string, words ...string) {
 	fmt.Fprintf(&b.blocks, "  %s\n", strings.TrimSpace(line))
 }
 
-// note reports a difference from Docker with which the service can still run.
+// comment records a difference from Docker on which the user need not act. It is not printed.
+func (b *block) comment(format string, args ...any) {
+	fmt.Fprintf(&b.blocks, "  # %s\n", oneLine(fmt.Sprintf(format, args...)))
+}
+
+// note tells the user to do something, without which the service may not work.
 func (b *block) note(format string, args ...any) {
 	text := oneLine(fmt.Sprintf(format, args...))
 	b.notes = append(b.notes, b.service.name+": "+text)
