@@ -47,6 +47,9 @@ type Operation struct {
 	Err string `json:"error,omitempty"`
 	// NoEffect is set if the outcome is OutcomeFailed.
 	NoEffect bool `json:"no_effect,omitempty"`
+	// Rejected is set if the service has answered a request of "workload mix" with a refusal, such as
+	// status 409. That counts as progress.
+	Rejected bool `json:"rejected,omitempty"`
 	// Workload is the line number of the suite's workload that has sent the request, or 0. Type is
 	// the type of the request, such as "read".
 	Workload int    `json:"workload,omitempty"`

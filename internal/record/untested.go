@@ -50,7 +50,7 @@ func RequestsDuring(faults Faults, operations []Operation) (n RequestCounts) {
 			continue
 		}
 		n.Requests++
-		if o.Passed() {
+		if o.Passed() || o.Rejected {
 			n.OK++
 		}
 	}

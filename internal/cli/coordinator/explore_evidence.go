@@ -112,6 +112,8 @@ func partOf(line string, faultsListed bool) evidencePart {
 		return evidencePart{name: label, shown: 5}
 	case "disk": // the run has already limited them
 		return evidencePart{name: label, shown: 4}
+	case "case": // a case of a mix is short, and each of its requests may matter
+		return evidencePart{name: label, shown: detailsShown}
 	case "waits":
 		return evidencePart{name: label, shown: 3}
 	case "stack", "abort":

@@ -197,7 +197,7 @@ func TestMixShowsOneCase(t *testing.T) {
 	t.Parallel()
 	steps := mixHead + " &" + mixGets + " / lab sleep 2s / lab freeze bob for 100ms / wait"
 	l, r := runMix(t, steps, only("get", inFirstCase(withStatus(404))))
-	story := regexp.MustCompile(`(?s)case 1000000, at the line: expect get.*put 1000000.*fault: [^\n]*freeze bob.*get 1000000`)
+	story := regexp.MustCompile(`(?s)case    1000000, at the line: expect get.*put 1000000.*fault: [^\n]*freeze bob.*get 1000000`)
 	if !story.MatchString(l.out.String()) {
 		t.Fatalf("want the requests of the case around the fault\n%s", &l.out)
 	}

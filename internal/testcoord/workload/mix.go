@@ -158,12 +158,10 @@ func (r *mixRun) playInOrder(ctx context.Context, peer string) *operation {
 	return c.requests[0].operation
 }
 
-// breakSeries returns the operation of a request as one that was not answered.
+// breakSeries returns the operation of a request as one that was not answered, even if it was rejected.
 func (r *mixRun) breakSeries(q *mixRequest) *operation {
-	r.unserved = q
-	unanswered := *q.operation
-	unanswered.rejected = false
-	return &unanswered
+	r.unserved, q.mustPass = q, true
+	return q.operation
 }
 
 // describeLoad says how much the load has tested.

@@ -114,7 +114,7 @@ func (r *mixRun) decide(q *mixRequest, malformed bool) {
 		q.Outcome = record.OutcomeFailed
 		r.abort(fmt.Errorf("%s cannot run %q: %s", q.Peer, q.Line, q.Err))
 	case q.Status/100 == 4, r.findsNothing(q):
-		q.Outcome, q.rejected = record.OutcomeFailed, q.Status != http.StatusTooManyRequests
+		q.Outcome, q.Rejected = record.OutcomeFailed, q.Status != http.StatusTooManyRequests
 	case q.NoEffect:
 		q.Outcome = record.OutcomeFailed
 	default:
@@ -127,7 +127,7 @@ func (r *mixRun) decide(q *mixRequest, malformed bool) {
 func (q *mixRequest) setVariable() {
 	value, err := q.line.Path.PickJSON(q.result())
 	if err != nil {
-		q.Outcome, q.Err, q.rejected = record.OutcomeUnknown, err.Error(), true
+		q.Outcome, q.Err, q.Rejected = record.OutcomeUnknown, err.Error(), true
 		return
 	}
 	q.Outcome, q.of.vars[q.line.Variable] = record.OutcomeOK, value

@@ -42,7 +42,7 @@ func (r *mixRun) check(ctx context.Context) record.Verdict {
 	case r.recoveryFailure != nil:
 		return r.unservedVerdict()
 	case len(r.runningPeers()) == 0:
-		return record.Undecided.Verdict("no peer is running; end all faults before the workload ends")
+		return record.Undecided.Verdict("no peer is running at the end, so nothing was checked")
 	}
 	return r.requireCoverage(r.checkOpenRequests(ctx, passed))
 }
@@ -64,7 +64,7 @@ func (r *mixRun) checkCases(ctx context.Context) *mixRequest {
 	all.Wait()
 	ends = slices.DeleteFunc(ends, func(q *mixRequest) bool { return q == nil })
 	if r.Serving == "any" && slices.ContainsFunc(ends, r.holds) { // a follower may reject requests
-		ends = slices.DeleteFunc(ends, func(q *mixRequest) bool { return q.rejected && !r.findsNothing(q) })
+		ends = slices.DeleteFunc(ends, func(q *mixRequest) bool { return q.Rejected && !r.findsNothing(q) })
 	}
 	asked := phrase.Each(ends, func(q *mixRequest) *operation { return q.operation })
 	if i := slices.IndexFunc(ends, func(q *mixRequest) bool { return q.answered() && !r.holds(q) }); i >= 0 {

@@ -56,7 +56,7 @@ func (r *mixRun) failedCheckVerdict(q *mixRequest) record.Verdict {
 
 // unservedVerdict returns the verdict for a peer that has not served its series.
 func (r *mixRun) unservedVerdict() record.Verdict {
-	if q := r.unserved; q.rejected && !r.coverage[q.line].passed {
+	if q := r.unserved; q.Rejected && !r.coverage[q.line].passed {
 		return r.failingGapVerdict(q.line)
 	}
 	return *r.recoveryFailure
@@ -88,9 +88,9 @@ func (r *mixRun) withCase(v record.Verdict, failed *mixRequest) record.Verdict {
 		lines = append(lines, traceLine{f.From, "fault: " + f.String()})
 	}
 	slices.SortStableFunc(lines, func(a, b traceLine) int { return cmp.Compare(a.at, b.at) })
-	v.Details = append(v.Details, fmt.Sprintf("case %s, at the line: %s", failed.of.vars[CaseKey], failed.line.Text))
+	v.Details = append(v.Details, fmt.Sprintf("case    %s, at the line: %s", failed.of.vars[CaseKey], failed.line.Text))
 	for _, l := range lines {
-		v.Details = append(v.Details, "  "+l.text)
+		v.Details = append(v.Details, "case    "+l.text)
 	}
 	v.At, v.Evidence = failed.returnedAt, evidence(ops...)
 	return v
