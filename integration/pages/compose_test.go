@@ -72,7 +72,7 @@ func TestComposeKeepsSecrets(t *testing.T) {
 	for _, step := range []struct{ command, want string }{
 		{"peerlab new --compose invalid.yaml shop", "Compose failed"},
 		{"FROM_SHELL=" + mark + "-3 peerlab new --compose compose.yaml shop", "wrote shop.lab"},
-		{`sed 's/^lab .*/command sicken = sh -c ">b"\napp sicken \&/' shop.lab >sick.lab && peerlab run --fast sick.lab | grep ^FAIL`, "retry"},
+		{`sed 's/^lab .*/command sicken = sh -c ">b"\napp sicken \&/' shop.lab >sick.lab && peerlab run sick.lab`, "app is not ready at the end"},
 		{"peerlab run --fast -v --report run --logs logs --dump dump fails.lab", "$app_healthcheck"},
 		{"peerlab explore --fast --seeds 1..2 --report search fails.lab", "written: "},
 		{"peerlab explore --fast --seeds 1..2 --shard 1/2 fails.lab", "shard-1-of-2"},
@@ -96,6 +96,39 @@ func TestComposeKeepsSecrets(t *testing.T) {
 		})
 		if err != nil {
 			t.Error(err)
+		}
+	}
+}
+
+// portProject has a server with two ports, which opens only one after a restart, and a worker that
+// never listens.
+const portProject = `
+services:
+  db:
+    image: ./image.tar
+    command: [sh, -c, '[ -e begun ] || { >begun; redis-server --port 6380 & }; exec redis-server']
+    ports: ["1234:6379", "6380"]
+  worker: {image: ./image.tar, command: sleep 9999, expose: [8000, 53/udp]}
+`
+
+func TestComposeChecksPorts(t *testing.T) {
+	t.Parallel()
+	r := composeReader(t, "sh", "sleep", "redis-server")
+	r.file("compose.yaml", portProject)
+	r.file("earlier.lab", "strict\ninclude shop.system.lab\nlab sleep 1s\n")
+	const header = "edition 2\ninclude shop.system.lab\nready when up\nfor worker\nexpose none\nend\n"
+	r.file("passes.lab", header+"lab restart worker\n")
+	r.file("fails.lab", header+"lab restart db\n")
+	for _, step := range []struct{ command, want string }{
+		{"peerlab new --compose compose.yaml shop", "explore shop.lab"},
+		{"peerlab run shop.lab", `"for worker", "expose none"`},
+		{"peerlab run --fast earlier.lab", "PASS"},
+		{"peerlab run passes.lab", "PASS"},
+		{"peerlab run fails.lab", "no longer accepts connections on port 6380"},
+	} {
+		out, _ := r.command(r.adapt(step.command)).CombinedOutput() // some of them fail
+		if !bytes.Contains(out, []byte(step.want)) {
+			t.Errorf("$ %s\n%s\nwant %q", step.command, out, step.want)
 		}
 	}
 }

@@ -67,6 +67,7 @@ func TestOptionalKernelFilesAreNotNamed(t *testing.T) {
 		"/sys/devices/system/cpu/cpu0/cache/index0/size": false,
 		"/proc/version_signature":                        false,
 		"/sys/fs/cgroup/io.max":                          true,
+		"/sys/fs/selinux":                                false,
 		"/sys/class/net":                                 true,
 	} {
 		if got := new(Unmodified).HiddenName(file) != ""; got != want {

@@ -2,63 +2,72 @@ package compose
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
+
+	"peerlab.example/peerlab/internal/testcoord/program"
 )
 
-// Docker's defaults for a health check.
-const (
-	defaultInterval      = 30 * time.Second
-	defaultStartInterval = 5 * time.Second
-	defaultTimeout       = 30 * time.Second
-	defaultRetries       = 3
-)
-
-// minReadyTimeout leaves time for a first start, even if the health check is impatient.
-const minReadyTimeout = 30 * time.Second
-
+// health writes the lines that say when a service is ready.
 func (b *block) health() {
 	s, h := b.service, b.service.Healthcheck
-	isSet := s.keys["healthcheck"] != nil
+	if b.isJob(s) {
+		return
+	}
+	timing, settings := h.timing()
 	switch {
-	case b.isJob(s):
-		if isSet {
-			b.note("the healthcheck of a job is ignored")
-		}
 	case h.Disable || len(h.Test) > 0 && h.Test[0] == "NONE":
-		b.unchecked = append(b.unchecked, s.peers...)
-		b.reject("disabling the HEALTHCHECK of an image")
-	case len(h.Test) < 2:
-		b.unchecked = append(b.unchecked, s.peers...)
-		if isSet {
-			b.note("a healthcheck without a test is ignored")
-		}
-	default:
+		b.line("healthcheck", "none")
+	case len(h.Test) > 1:
 		test := b.arguments(h.Test[1:], "healthcheck", "test")
 		if h.Test[0] == "CMD-SHELL" {
 			test = slices.Insert(test, 0, "/bin/sh", "-c")
 		}
-		within, every := h.timing()
-		b.line("ready", "within", within.String(), "every", every.String(), strings.Join(test, " "))
-		b.line("command", healthCommand, "=", strings.Join(test, " "))
-		b.checked, b.healthTimeout = append(b.checked, s.peers...), max(b.healthTimeout, within)
+		b.line("healthcheck", slices.Concat(settings, []string{"="}, test)...)
+		b.checked, b.healthTimeout = append(b.checked, s.peers...), max(b.healthTimeout, timing.Within())
+		return
+	case len(settings) > 0:
+		b.line("healthcheck", settings...)
+	}
+	b.unchecked = append(b.unchecked, s.peers...)
+	if ports := s.tcpPorts(); len(ports) > 0 {
+		b.line("expose", ports...)
 	}
 }
 
-// timing returns when Docker would call a new container unhealthy, and how often it first probes it.
-func (h healthcheck) timing() (within, every time.Duration) {
-	startPeriod := durationOr(h.StartPeriod, 0)
-	every = durationOr(h.Interval, defaultInterval)
-	round := every + durationOr(h.Timeout, defaultTimeout)
-	within = startPeriod + round*time.Duration(cmp.Or(h.Retries, defaultRetries))
-	if startPeriod > 0 {
-		every = min(startPeriod, durationOr(h.StartInterval, defaultStartInterval))
+// timing returns the settings that the file has, as a value and as the words of a line.
+func (h healthcheck) timing() (timing program.HealthTiming, settings []string) {
+	read := func(name, text string) time.Duration {
+		d, _ := time.ParseDuration(text) // Compose has checked it, unless it is absent
+		if d > 0 {
+			settings = append(settings, name, d.String())
+		}
+		return d
 	}
-	return max(within, minReadyTimeout), every
+	timing = program.HealthTiming{
+		Interval: read("interval", h.Interval), Timeout: read("timeout", h.Timeout), Retries: h.Retries,
+		StartPeriod: read("start_period", h.StartPeriod), StartInterval: read("start_interval", h.StartInterval),
+	}
+	if h.Retries > 0 {
+		settings = append(settings, "retries", strconv.Itoa(h.Retries))
+	}
+	return timing, settings
 }
 
-func durationOr(text string, fallback time.Duration) time.Duration {
-	d, _ := time.ParseDuration(text) // Compose has checked it, unless it is absent
-	return cmp.Or(d, fallback)
+// tcpPorts returns the container's ports and port ranges from "ports" and "expose".
+func (s *service) tcpPorts() (ports []string) {
+	entries := slices.Clone(s.Expose)
+	for _, p := range s.Ports {
+		entries = append(entries, fmt.Sprintf("%d/%s", p.Target, cmp.Or(p.Protocol, "tcp")))
+	}
+	for _, entry := range entries {
+		port, _, _ := strings.Cut(entry, "/")
+		if len(program.TCPPorts(entry)) > 0 && !slices.Contains(ports, port) {
+			ports = append(ports, port)
+		}
+	}
+	return ports
 }

@@ -10,13 +10,14 @@ import (
 // A key that is in none of these lists is rejected, and so is each key that Compose adds later.
 var (
 	convertedKeys = []string{
+		"ports", "expose",
 		"image", "build", "command", "entrypoint", "environment", "env_file", "user", "depends_on", "healthcheck",
 		"restart", "stop_signal", "volumes", "secrets", "configs", "networks", "hostname", "container_name", "links",
 		"scale", "deploy", "deploy.replicas", "deploy.restart_policy", "deploy.resources", "networks.aliases",
 	}
 	// irrelevantKeys do not change what the services do to each other.
 	irrelevantKeys = []string{
-		"ports", "expose", "labels", "label_file", "annotations", "logging", "pull_policy", "profiles", "init", "develop", "attach",
+		"labels", "label_file", "annotations", "logging", "pull_policy", "profiles", "init", "develop", "attach",
 		"deploy.mode", "deploy.labels", "deploy.placement", "deploy.update_config", "deploy.rollback_config", "deploy.endpoint_mode",
 	}
 	// notedKeys are dropped with a note. Most of them restrict a service, which also runs without them.

@@ -38,6 +38,8 @@ type service struct {
 	DependsOn        map[string]struct{ Condition string } `json:"depends_on"`
 	Volumes          []volume
 	Secrets, Configs []fileUse
+	Expose           []string
+	Ports            []port
 	Healthcheck      healthcheck
 	Networks         map[string]struct{ Aliases []string }
 	Scale            *int
@@ -56,6 +58,11 @@ type service struct {
 }
 
 func (s *service) replicas() int { return *cmp.Or(s.Scale, s.Deploy.Replicas, new(1)) }
+
+type port struct {
+	Target   int
+	Protocol string
+}
 
 type healthcheck struct {
 	Test              []string

@@ -10,9 +10,8 @@ import (
 
 // The system defines these names, so that the suite stays right when the services change.
 const (
-	healthGroup   = "health-checked"
-	healthCommand = "healthcheck"
-	healthParam   = "health_timeout"
+	healthGroup = "health-checked"
+	healthParam = "health_timeout"
 )
 
 // systemText returns the file that describes the services.
@@ -42,41 +41,34 @@ suite   {title}
 edition 2
 include {system}
 
-# To check that no acknowledged write is lost, adapt and uncomment these commands and the workload.
+# A service without a health check is ready when one of its ports accepts connections.
+# If it never listens, although its image exposes a port, give it "expose none" in a "for" block here.
+ready   within 5m when up
+
+# To check that no acknowledged order is lost, adapt and uncomment these commands and the workload.
 # for     {peer}
-#   command add value = POST http://localhost:8000/values/$value
-#   command list = GET http://localhost:8000/values
+#   command create = POST http://localhost:8000/orders {"price":30}
+#   command show id = GET http://localhost:8000/orders/$id
 # end
 
-{setup}lab     chaos cloud for 30s &
-# workload set add "add" read "list" at {peer} recovery 30s for 30s
+lab     chaos cloud for 30s &
+# workload mix at {peer} recovery 30s for 30s
+#   id = create json id
+#   expect show $id json price = 30
+# end
 wait
-{health}
-`
-
-// setupSteps are for services without a health check, which count as ready before they have started.
-const setupSteps = `# Services without a healthcheck get some time to set up their files, which then become durable.
-lab     sleep 30s
-[sim]   lab disk all sync
-
+# After the last step, peerlab probes the health checks and ports again.
 `
 
 // suiteText returns the first version of the user's suite.
 func (c *converter) suiteText() []byte {
-	untested, setup := "requests, data", ""
+	untested := "requests, data"
 	if len(c.unchecked) > 0 {
 		untested += ", health of " + phrase.List(c.unchecked)
-		setup = setupSteps
-	}
-	health := fmt.Sprintf("retry   %s within $%s %s", healthGroup, healthParam, healthCommand)
-	if len(c.checked) == 0 {
-		health = "# Once a service has a healthcheck, convert again and uncomment this line.\n# " + health
 	}
 	return []byte(strings.NewReplacer(
 		"{title}", quote(fmt.Sprintf("%s (not tested: %s)", c.suiteName, untested)),
 		"{system}", quote(c.suiteName+systemSuffix),
 		"{peer}", c.services()[0].peers[0],
-		"{setup}", setup,
-		"{health}", health,
 	).Replace(suiteTemplate))
 }

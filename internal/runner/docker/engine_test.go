@@ -55,14 +55,14 @@ func TestPodmanAsDocker(t *testing.T) {
 func TestHealthCheck(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		`{"Healthcheck": {"Test": ["NONE"]}}`:                                     "[] 0s",
-		`{"Healthcheck": {"Test": ["CMD", "ping", "-q"]}}`:                        `["ping" "-q"] 1m30s`,
-		`{"Healthcheck": {"Test": ["CMD-SHELL", "a b"], "Interval": 1000000000}}`: `["/bin/sh" "-c" "a b"] 30s`,
-		`{"Healthcheck": {"Test": ["CMD", "a"], "StartPeriod": 60000000000}}`:     `["a"] 2m30s`,
+		`{"Healthcheck": {"Test": ["NONE"]}}`:                                                            "[] 3m0s",
+		`{"Healthcheck": {"Test": ["CMD", "ping", "-q"]}}`:                                               `["ping" "-q"] 3m0s`,
+		`{"Healthcheck": {"Test": ["CMD-SHELL", "a b"], "Interval": 1000000000, "Timeout": 1000000000}}`: `["/bin/sh" "-c" "a b"] 30s`,
+		`{"Healthcheck": {"Test": ["CMD", "a"], "StartPeriod": 60000000000}}`:                            `["a"] 4m0s`,
 	} {
 		var c imageConfig
 		err := json.Unmarshal([]byte(text), &c)
-		if got := fmt.Sprintf("%q %s", c.settings().Health, c.settings().HealthWithin); got != want || err != nil {
+		if got := fmt.Sprintf("%q %s", c.settings().Health, c.settings().HealthTiming.Within()); got != want || err != nil {
 			t.Errorf("%s: got %s and error %v, want %s", text, got, err, want)
 		}
 	}

@@ -12,6 +12,21 @@ import (
 // notReadyAtEnd is the failure of a server that runs at the end, but whose "ready" line fails.
 const notReadyAtEnd record.FailureKind = "not-ready-at-the-end"
 
+// PortObserver is a Program that notes the open ports of a peer, and requires them in StaysReady.
+type PortObserver interface {
+	NotePorts(ctx context.Context, name string, m Machine)
+}
+
+// NotePorts notes which ports the servers must have open at the end. Call it before any fault.
+func (c *Crew) NotePorts(ctx context.Context, servers []string) {
+	observer, ok := c.opt.Program.(PortObserver)
+	for _, name := range servers {
+		if ok && c.Awake(name) {
+			observer.NotePorts(ctx, name, c.peer(name).machine)
+		}
+	}
+}
+
 // AwaitReady waits until each of the named servers that runs is ready, and reports the others.
 // A server that has lost its database may stay up without ever serving again. AwaitSteady misses
 // that, because it checks only servers that have exited. With series, one good probe is not

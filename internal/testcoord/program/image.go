@@ -1,17 +1,15 @@
 package program
 
-import (
-	"slices"
-	"time"
-)
+import "slices"
 
 // Image has the settings of a container image, as far as the runner knows them.
 type Image struct {
 	Entrypoint, Cmd []string
-	// Health is the command of HEALTHCHECK, HealthWithin the time until it must pass, and
-	// HealthEvery its interval.
-	Health                    []string
-	HealthWithin, HealthEvery time.Duration
+	// Health is the command of HEALTHCHECK.
+	Health       []string
+	HealthTiming HealthTiming
+	// Ports are the TCP ports of EXPOSE.
+	Ports []int
 	// User and StopSignal are as in a Dockerfile. If the runner cannot read the image's user,
 	// UserFile names a file in which peerlab's supervisor process in the container finds it.
 	User, UserFile, StopSignal string
@@ -36,7 +34,8 @@ func (s *Spec) applyImageDefaults(i Image) {
 	if len(s.Start) == 0 {
 		s.Start = i.Command(s.ImageArgs)
 	}
-	if len(s.Ready) == 0 && len(i.Health) > 0 && s.IsServer() && !s.Once {
-		s.Ready = []Probe{{Action: Action{Line: i.Health}, Within: i.HealthWithin, Every: i.HealthEvery}}
+	if s.IsServer() && !s.Once {
+		s.applyHealthCheck(i)
+		s.applyPorts(i)
 	}
 }

@@ -54,7 +54,12 @@ func (b *baseProgram) Ready(ctx context.Context, name string, m crew.Machine) er
 		if p.Within > 0 && (len(probes) > 1 || p.Within < b.Within()) {
 			limited, stop = context.WithTimeout(ctx, p.Within)
 		}
-		err := b.await(limited, name, m, p)
+		var err error
+		if p.whenUp {
+			err = b.awaitUp(limited, name, m, p)
+		} else {
+			err = b.await(limited, name, p, func(ctx context.Context) error { return b.probe(ctx, name, m, p) })
+		}
 		stop()
 		if err != nil {
 			return err
@@ -87,8 +92,17 @@ func (b *baseProgram) interval(ctx context.Context, name string, p Probe, waited
 	return pause
 }
 
-// await repeats a probe until it passes.
-func (b *baseProgram) await(ctx context.Context, name string, m crew.Machine, p Probe) error {
+// probe runs a probe once.
+func (b *baseProgram) probe(ctx context.Context, name string, m crew.Machine, p Probe) error {
+	if p.whenUp {
+		return b.checkNotedPorts(ctx, name, m)
+	}
+	_, err := b.call(ctx, name, m, Command{Action: p.Action}, nil)
+	return err
+}
+
+// await repeats try with the timing of p, until it passes.
+func (b *baseProgram) await(ctx context.Context, name string, p Probe, try func(context.Context) error) error {
 	var probes sync.WaitGroup
 	defer probes.Wait()
 	ctx, stop := context.WithCancel(ctx)
@@ -101,7 +115,7 @@ func (b *baseProgram) await(ctx context.Context, name string, m crew.Machine, p 
 		select {
 		case <-next.C:
 			probes.Go(func() {
-				_, err := b.call(ctx, name, m, Command{Action: p.Action}, nil)
+				err := try(ctx)
 				select {
 				case results <- err:
 				case <-ctx.Done():
@@ -129,6 +143,9 @@ func (b *baseProgram) await(ctx context.Context, name string, m crew.Machine, p 
 
 // failure returns the error for a probe that has not passed in time.
 func (p Probe) failure(lastErr error) error {
+	if p.whenUp {
+		return &record.Verdict{Summary: lastErr.Error()}
+	}
 	summary := fmt.Sprintf("ready %s: %v", phrase.Shorten(p.Line.String()), lastErr)
 	// Trusting the certificate is often not enough, because a run has its own addresses and date.
 	if errors.As(lastErr, new(*tls.CertificateVerificationError)) && p.Line.IsRequest() {

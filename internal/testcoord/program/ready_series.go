@@ -29,7 +29,7 @@ func (b *baseProgram) awaitSeries(ctx context.Context, name string, m crew.Machi
 	for sent, failed, inARow := 0, 0, 0; inARow < length; {
 		late := !time.Now().Before(deadline)
 		limited, stop := context.WithTimeoutCause(ctx, patience, fmt.Errorf("not done within %s", patience))
-		_, err := b.call(limited, name, m, Command{Action: p.Action}, nil)
+		err := b.probe(limited, name, m, p)
 		if limited.Err() != nil { // it may just be slow
 			patience *= 2
 		}

@@ -59,7 +59,8 @@ func TestHealthCheckInterval(t *testing.T) {
 				}
 				return ""
 			}}
-			c := simulate(m, Image{Health: line("check"), HealthEvery: 30 * time.Second, HealthWithin: tt.within}, part("db", Spec{}))
+			probe := Probe{Action: Action{Line: line("check")}, Every: 30 * time.Second, Within: tt.within}
+			c := simulate(m, Image{}, part("db", Spec{Ready: []Probe{probe}}))
 			defer c.Close()
 			ctx, db := t.Context(), c.Names()
 			if err := errors.Join(c.Start(ctx, db), c.Restart(ctx, db), c.Renew(ctx, db)); err != nil || got != tt.want {
