@@ -51,7 +51,7 @@ func (d *Disk) Notices(from int) (all []Notice, next int, complete bool) {
 // Notify notes a change of a file, for its own watchers and those of its directory.
 func (p *Process) Notify(f *File, c Change) {
 	if f.parent != nil && f.parent.watched&c != 0 && f.links > 0 {
-		p.notifyEntry(dirEntry{f.parent, path.Base(f.Path())}, f.inode, c, 0)
+		p.notifyEntry(dirEntry{f.parent, path.Base(f.inode.Path())}, f.inode, c, 0)
 	}
 	p.notifyEntry(dirEntry{dir: f.inode}, f.inode, c, 0)
 }
@@ -59,22 +59,31 @@ func (p *Process) Notify(f *File, c Change) {
 // notifyEntry logs a change of the inode n for the watchers of at.dir. at is the entry that names
 // n, or named it. For the watchers of n itself, at.dir is n, and the name is empty.
 func (p *Process) notifyEntry(at dirEntry, n *inode, c Change, cookie uint32) {
-	const kept = 16384 // fs.inotify.max_queued_events
 	if at.dir.watched&c == 0 {
 		return
 	}
 	if n.kind == directory && c != DeletedItself && c != MovedItself {
 		c |= OfDirectory
 	}
-	d := n.disk
-	if d.notices = append(d.notices, Notice{at.dir.number, at.name, c, cookie}); len(d.notices) > kept {
-		d.notices, d.dropped = d.notices[1:], d.dropped+1
+	notice := Notice{at.dir.uniqueNumber(), at.name, c, cookie}
+	n.disk.addNotice(notice)
+	for _, ip := range n.disk.mounters {
+		p.world.machines[ip].Disk.addNotice(notice)
 	}
-	p.Machine.wakeAll()
+	for _, q := range p.Machine.processesNear(n) {
+		q.scheduleResume()
+	}
+}
+
+func (l *noticeLog) addNotice(n Notice) {
+	const kept = 16384 // fs.inotify.max_queued_events
+	if l.notices = append(l.notices, n); len(l.notices) > kept {
+		l.notices, l.dropped = l.notices[1:], l.dropped+1
+	}
 }
 
 func (p *Process) notifyMove(n *inode, from, to dirEntry) {
-	cookie := uint32(n.disk.dropped + len(n.disk.notices) + 1)
+	cookie := uint32(n.disk.dropped+len(n.disk.notices)+1) ^ uint32(n.Volume())<<24
 	p.notifyEntry(from, n, MovedFrom, cookie)
 	p.notifyEntry(to, n, MovedTo, cookie)
 	p.notifyEntry(dirEntry{dir: n}, n, MovedItself, 0)

@@ -63,7 +63,7 @@ func (p *Process) Lock(f *File, want Lock) Errno {
 	case want.Type == ReadLock && f.Flags&Read == 0, want.Type == WriteLock && f.Flags&Write == 0:
 		return EBADF
 	}
-	if other, _ := p.conflictingLock(f, want); other.Type != NoLock {
+	if other, _ := p.ConflictingLock(f, want); other.Type != NoLock {
 		return EAGAIN
 	}
 	p.unlock(f, want)
@@ -108,32 +108,38 @@ func (p *Process) unlock(f *File, freed Lock) {
 }
 
 // FindLock returns a lock that prevents another one, or one of the type NoLock. pid is -1 unless that
-// lock belongs to a process.
+// lock belongs to a process, and 0 if that is on another machine.
 func (p *Process) FindLock(f *File, want Lock) (found Lock, pid int32, errno Errno) {
 	if want.Type >= NoLock {
 		return found, 0, EINVAL
 	}
-	found, pid = p.conflictingLock(f, want)
+	found, owner := p.ConflictingLock(f, want)
+	switch {
+	case owner == nil:
+		pid = noPID
+	case owner.Machine == p.Machine:
+		pid = owner.PID()
+	}
 	return found, pid, 0
 }
 
-// conflictingLock returns a lock of another owner that conflicts with want, or one of the type
-// NoLock.
-func (p *Process) conflictingLock(f *File, want Lock) (found Lock, pid int32) {
-	for _, q := range p.Machine.processes {
+// ConflictingLock returns a lock of another owner that conflicts with want, or one of the type
+// NoLock. owner is nil unless that lock belongs to a process.
+func (p *Process) ConflictingLock(f *File, want Lock) (found Lock, owner *Process) {
+	for _, q := range p.Machine.processesNear(f.inode) {
 		for _, other := range q.files {
 			if other == nil || other.inode != f.inode {
 				continue
 			}
 			for _, l := range other.locks {
-				sameProcess := l.pid == p.PID()
+				sameProcess := l.pid == p.PID() && q.Machine == p.Machine
 				sameOpenFile := l.Family != OfProcess && other == f
 				own := l.Family == want.Family && (sameProcess || sameOpenFile)
 				if !own && l.conflicts(want) {
-					return l.Lock, l.pid
+					return l.Lock, q.Lookup(l.pid)
 				}
 			}
 		}
 	}
-	return Lock{Type: NoLock}, noPID
+	return Lock{Type: NoLock}, nil
 }

@@ -141,7 +141,7 @@ func (e dirEntry) path() string { return path.Join(e.dir.Path(), e.name) }
 // the file for reading. Otherwise, a loss of data counts only if the file is empty, since a program
 // need not open that.
 func (p *Process) noteLossAt(at resolvedPath, reads bool) {
-	if at.gap.dir != nil && len(p.Machine.Disk.lostNames) > 0 {
+	if at.gap.dir != nil && at.gap.dir.Volume() == 0 && len(p.Machine.Disk.lostNames) > 0 {
 		p.noteLostName(at.gap.path())
 	}
 	if at.node == nil {
@@ -156,7 +156,7 @@ func (p *Process) noteLossAt(at resolvedPath, reads bool) {
 // noteLossesIn reports the lost names of a directory that the program lists.
 func (p *Process) noteLossesIn(dir *inode) {
 	lost := p.Machine.Disk.lostNames
-	if len(lost) == 0 {
+	if len(lost) == 0 || dir.Volume() != 0 {
 		return
 	}
 	listed := dir.Path()

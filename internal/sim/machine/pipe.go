@@ -128,7 +128,7 @@ func (p *Process) WakeHolders(f *File) { p.Machine.wakeHolders(f, p) }
 
 func (m *Machine) wakeHolders(f *File, except *Process) {
 	same := func(other *File) bool { return other != nil && other.inode == f.inode }
-	for _, q := range m.processes {
+	for _, q := range m.processesNear(f.inode) {
 		if q != except && slices.ContainsFunc(q.files, same) {
 			q.scheduleResume()
 		}

@@ -139,11 +139,11 @@ type FileSystem struct {
 }
 
 // FileSystem is fstatfs.
-func (n *inode) FileSystem() FileSystem {
+func (f *File) FileSystem() FileSystem {
 	const readOnly, noAtime = 0x1, 0x400
-	d := n.disk
-	fs := FileSystem{uint64(d.blocks), uint64(n.freeBlocks()), uint64(max(0, d.blocks-d.used.files)), noAtime}
-	if n.fault() == ReadOnly {
+	d := f.disk
+	fs := FileSystem{uint64(d.blocks), uint64(f.freeBlocks()), uint64(max(0, d.blocks-d.used.files)), noAtime}
+	if f.fault() == ReadOnly || f.via.isReadOnly() {
 		fs.Flags |= readOnly
 	}
 	return fs

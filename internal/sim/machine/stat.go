@@ -35,7 +35,7 @@ const (
 // Stat is fstat.
 func (n *inode) Stat() Stat {
 	s := Stat{
-		Inode: n.number, Type: TypeDevice, Mode: n.mode, Links: uint64(n.links), User: n.user, Group: n.group,
+		Inode: n.uniqueNumber(), Type: TypeDevice, Mode: n.mode, Links: uint64(n.links), User: n.user, Group: n.group,
 		Size: n.data.size, Sectors: n.data.blocks.count() * blockSize / sectorSize,
 		Accessed: n.accessed, Modified: n.modified, Changed: n.changed,
 	}
@@ -76,6 +76,14 @@ func (p *Process) changeInode(n *inode) Errno {
 	return errno
 }
 
+// changeAttributes is changeInode for a file that need not be open for writing.
+func (p *Process) changeAttributes(f *File) Errno {
+	if f.via.isReadOnly() {
+		return EROFS
+	}
+	return p.changeInode(f.inode)
+}
+
 // touch is changeInode for a change of content, which also sets the mtime.
 func (p *Process) touch(n *inode) Errno {
 	errno := p.changeInode(n)
@@ -87,7 +95,7 @@ func (p *Process) touch(n *inode) Errno {
 
 // SetTimes sets Stat.Accessed and Stat.Modified.
 func (p *Process) SetTimes(f *File, accessed, modified int64) Errno {
-	errno := p.changeInode(f.inode)
+	errno := p.changeAttributes(f)
 	if errno == 0 {
 		f.accessed, f.modified = accessed, modified
 	}
@@ -99,7 +107,7 @@ const modeBits = 0o7777
 
 // Chmod sets the permissions.
 func (p *Process) Chmod(f *File, mode uint64) Errno {
-	errno := p.changeInode(f.inode)
+	errno := p.changeAttributes(f)
 	if errno == 0 {
 		f.mode = mode & modeBits
 	}
@@ -108,7 +116,7 @@ func (p *Process) Chmod(f *File, mode uint64) Errno {
 
 // Chown sets the user and the group. Like root, a program may choose any.
 func (p *Process) Chown(f *File, user, group uint32) Errno {
-	errno := p.changeInode(f.inode)
+	errno := p.changeAttributes(f)
 	if errno == 0 {
 		f.user, f.group = user, group
 	}

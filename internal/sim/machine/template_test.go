@@ -33,11 +33,11 @@ func TestTemplateIsReadOnceAndOnlyWhereUsed(t *testing.T) {
 	for range 2 {
 		v := startWith(t, template)
 		v.Machine.Tear()
-		before := v.Machine.Disk.root.FileSystem()
+		before := v.File(RootFD).FileSystem()
 		if got := v.ls("/app/lib/deep"); len(got) != 1 || v.cat("/app/main") != "main" {
 			t.Errorf("got the names %q, and the text %q", got, v.cat("/app/main"))
 		}
-		if after := v.Machine.Disk.root.FileSystem(); after != before {
+		if after := v.File(RootFD).FileSystem(); after != before {
 			t.Errorf("unpacking has changed the free space from %v to %v", before, after)
 		}
 	}

@@ -81,20 +81,24 @@ func (p *Process) writeAddr(at, sizeAt uint64, family uint16, addr netip.AddrPor
 func (p *Process) readUnixAddr(at, size uint64, create bool) (addr netip.AddrPort, path string) {
 	Require(size > 2 && size <= unix.SizeofSockaddrUnix, unix.EINVAL)
 	name := p.ReadBytes(at+2, size-2)
-	path = string(name)
-	n := 1<<32 | uint64(crc32.ChecksumIEEE(name))
-	if isAbstract := name[0] == 0; !isAbstract {
-		file := unix.ByteSliceToString(name)
-		n = p.socketFile(p.pathOf(atFDCWD, file), create)
-		path = file + "\x00"
+	if isAbstract := name[0] == 0; isAbstract {
+		return unixAddr(1<<32 | uint64(crc32.ChecksumIEEE(name))), string(name)
 	}
-	ip := netip.AddrFrom4([4]byte{127, byte(n >> 31), byte(n >> 23), byte(n >> 15)})
-	port := uint16(n%(1<<15)) + 1
-	return netip.AddrPortFrom(ip, port), path
+	path = unix.ByteSliceToString(name)
+	f := p.socketFile(p.pathOf(atFDCWD, path), create)
+	addr = unixAddr(f.Stat().Inode)
+	p.CheckSocketFile(f, addr)
+	return addr, path + "\x00"
 }
 
-// socketFile returns the inode of a Unix socket's file. With create, it first makes the file.
-func (p *Process) socketFile(path machine.Path, create bool) (inode uint64) {
+func unixAddr(n uint64) netip.AddrPort {
+	ip := netip.AddrFrom4([4]byte{127, byte(n >> 31), byte(n >> 23), byte(n >> 15)})
+	port := uint16(n%(1<<15)) + 1
+	return netip.AddrPortFrom(ip, port)
+}
+
+// socketFile returns a Unix socket's file. With create, it first makes the file.
+func (p *Process) socketFile(path machine.Path, create bool) *machine.File {
 	if create {
 		errno := p.MakeSocket(path, 0o777&^p.umask)
 		Require(errno != machine.EEXIST, unix.EADDRINUSE)
@@ -102,5 +106,5 @@ func (p *Process) socketFile(path machine.Path, create bool) (inode uint64) {
 	}
 	f, errno := p.Find(path, true)
 	FailOn(errno)
-	return f.Stat().Inode
+	return f
 }

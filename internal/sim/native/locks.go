@@ -54,7 +54,8 @@ func (p *Process) endLockWait() {
 // processes. Like Linux, it follows only one wait of each process.
 func (p *Process) wouldDeadlock(w *lockWait) bool {
 	owner := p.blocker(w)
-	for range p.Machine.ProcessCount() {
+	const elsewhere = 10 // owners on other machines; Linux follows no more in all
+	for range p.Machine.ProcessCount() + elsewhere {
 		if owner == nil || owner == p || len(owner.lockWaits) == 0 {
 			break
 		}
@@ -69,8 +70,7 @@ func (p *Process) blocker(w *lockWait) *Process {
 	if f == nil { // another thread has closed it
 		return nil
 	}
-	_, pid, _ := p.FindLock(f, w.want)
-	if owner := p.Lookup(pid); owner != nil {
+	if _, owner := p.ConflictingLock(f, w.want); owner != nil {
 		return processDirOf(owner).running
 	}
 	return nil

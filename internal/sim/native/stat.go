@@ -64,7 +64,7 @@ func linuxStat(s machine.Stat) unix.Stat_t {
 	}
 }
 
-// The minor numbers of a tmpfs and of sockets. The disk has 0.
+// The minor numbers of a tmpfs and of sockets. The disk has 0, and volumes follow the sockets.
 const tmpfsDevice, socketDevice = 4, 8
 
 func (p *Process) stat(f *machine.File) unix.Stat_t {
@@ -72,6 +72,8 @@ func (p *Process) stat(f *machine.File) unix.Stat_t {
 	s := linuxStat(f.Stat())
 	if f.InMemory() {
 		s.Dev = tmpfsDevice
+	} else if f.Volume() != 0 {
+		s.Dev = socketDevice + f.Volume()
 	}
 	return s
 }
