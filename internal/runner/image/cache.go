@@ -35,7 +35,7 @@ const (
 // Cache is a directory with unpacked images, which only its owner can read.
 type Cache struct {
 	Dir string
-	// Limit is the size of the cache in bytes. Only images in use can together exceed it.
+	// Limit is the size of the cache in bytes. The images of one run can together exceed it.
 	Limit int64
 	// Say prints notes about progress.
 	Say func(format string, args ...any)
@@ -168,15 +168,15 @@ func (c Cache) setLabel(ctx context.Context, to entry, label string) error {
 	})
 }
 
-// prune keeps the images in use, and the most recently used ones that fit into the limit. If it
+// prune keeps the images in use, and the most recently used ones that fit into a limit. If it
 // fails, a later call tries again.
-func (c Cache) prune(ctx context.Context) {
+func (c Cache) prune(ctx context.Context, limit int64) {
 	_ = c.locked(ctx, func() error {
 		total := int64(0)
 		for _, e := range c.entries() {
 			size, _ := e.size()
 			total += size
-			if e.isIdle() && (total > c.Limit || !e.isComplete()) {
+			if e.isIdle() && (total > limit || !e.isComplete()) {
 				_, _ = os.Remove(e.file(sizeFile)), os.RemoveAll(string(e))
 			}
 		}

@@ -21,12 +21,16 @@ func TestCacheDeletesOnlyIdleImages(t *testing.T) {
 	c := newCache(t)
 	large := func(name string) Ref { return fileRef(t, savedOf(tarOf(name+"="+strings.Repeat("0", 6e5)))) }
 	a, b := load(t, c, large("a")), load(t, c, large("b"))
-	load(t, c, large("a")).Close()
+	Release(load(t, c, large("a")))
 	if !a.isComplete() || !b.isComplete() {
 		t.Fatal("an image in use was deleted")
 	}
-	a.Close()
-	b.Close()
+	Release(a, b)
+	next := load(t, c, large("c"))
+	if !a.isComplete() || !b.isComplete() {
+		t.Fatal("an image was deleted by its own run, or before the next run could load it")
+	}
+	Release(next)
 	if left := c.entries(); len(left) != 1 {
 		t.Errorf("got %q, want the one image that fits", left)
 	}

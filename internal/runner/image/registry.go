@@ -43,28 +43,37 @@ func parseName(text string) (name.Reference, error) {
 }
 
 // fromRegistry pulls an image. It uses an earlier pull if the name still means that image, or if
-// the registry cannot tell.
+// the registry fails.
 func (l *loader) fromRegistry(ctx context.Context) (*Unpacked, error) {
 	ref, err := parseName(l.Name)
 	if err != nil {
 		return nil, err
 	}
 	connections := remote.DefaultTransport.(*http.Transport).Clone()
-	connections.ResponseHeaderTimeout = answerTimeout
 	defer connections.CloseIdleConnections()
 	puller, err := remote.NewPuller(
 		remote.WithAuthFromKeychain(authn.DefaultKeychain), remote.WithPlatform(v1.Platform{OS: "linux", Architecture: l.arch}),
-		remote.WithTransport(requireTLS{connections, ref.Context().RegistryStr()}),
+		remote.WithTransport(requireTLS{resumeDownloads{connections}, ref.Context().RegistryStr()}),
 	)
 	if err != nil {
 		return nil, err
 	}
-	if cached := l.labelled(ctx, ref.Name()); cached != nil {
-		if !l.hasMoved(ctx, puller, ref, cached) && ctx.Err() == nil {
-			return cached, nil
-		}
-		cached.Close()
+	cached := l.labelled(ctx, ref.Name())
+	if cached == nil {
+		return l.pull(ctx, puller, ref)
 	}
+	newer, err := l.pullIfMoved(ctx, puller, ref, cached)
+	if newer != nil || err != nil && ctx.Err() != nil {
+		cached.Close()
+		return newer, err
+	}
+	if err != nil {
+		l.Say("using the cached image %s, which may be outdated: %s", l.Name, phrase.Clean(err.Error()))
+	}
+	return cached, nil
+}
+
+func (l *loader) pull(ctx context.Context, puller *remote.Puller, ref name.Reference) (*Unpacked, error) {
 	found, err := puller.Get(ctx, ref)
 	if err != nil {
 		return nil, explainPull(err, ref)
@@ -81,18 +90,21 @@ func pinned(ref name.Reference, digest v1.Hash) string {
 	return ref.Context().Digest(digest.String()).Name()
 }
 
-// hasMoved reports whether the registry has another image under a name than the cache.
-func (l *loader) hasMoved(ctx context.Context, puller *remote.Puller, ref name.Reference, cached *Unpacked) bool {
+// pullIfMoved returns nil if the registry has the same image under a name as the cache.
+func (l *loader) pullIfMoved(ctx context.Context, puller *remote.Puller, ref name.Reference, cached *Unpacked) (*Unpacked, error) {
 	if _, isPinned := ref.(name.Digest); isPinned {
-		return false
+		return nil, nil
 	}
 	soon, cancel := context.WithTimeout(ctx, recheckTimeout)
 	defer cancel()
 	current, err := puller.Head(soon, ref)
-	if err != nil && ctx.Err() == nil {
-		l.Say("using the cached image %s, which may be outdated: %v", l.Name, explainPull(err, ref))
+	if err != nil {
+		return nil, explainPull(err, ref)
 	}
-	return err == nil && !cached.hasLabel(pinned(ref, current.Digest))
+	if cached.hasLabel(pinned(ref, current.Digest)) {
+		return nil, nil
+	}
+	return l.pull(ctx, puller, ref)
 }
 
 func (l *loader) remoteSource(found *remote.Descriptor) (*source, error) {

@@ -7,16 +7,19 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log"
 	"net/http"
 	"net/http/httptest"
 	"os/exec"
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/google/go-containerregistry/pkg/authn"
 	"github.com/google/go-containerregistry/pkg/name"
+	"github.com/google/go-containerregistry/pkg/registry"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 
@@ -32,18 +35,18 @@ func startRegistry(t *testing.T) (addr string, stop func()) {
 		"version": "0.1", "http": object{"addr": "127.0.0.1:0"}, "storage": object{"inmemory": object{}},
 		"auth": object{"htpasswd": object{"realm": "test", "path": users}},
 	})))
-	log, err := cmd.StderrPipe()
+	output, err := cmd.StderrPipe()
 	if err := errors.Join(err, cmd.Start()); err != nil {
 		t.Fatal(err)
 	}
-	lines, address := bufio.NewScanner(log), regexp.MustCompile(`127\.0\.0\.1:[1-9]\d*`)
+	lines, address := bufio.NewScanner(output), regexp.MustCompile(`127\.0\.0\.1:[1-9]\d*`)
 	for addr == "" && lines.Scan() {
 		t.Log(lines.Text())
 		addr = address.FindString(lines.Text())
 	}
 	var running sync.WaitGroup
 	running.Go(func() {
-		_, _ = io.Copy(io.Discard, log) // a full pipe would block the registry
+		_, _ = io.Copy(io.Discard, output) // a full pipe would block the registry
 		_ = cmd.Wait()
 	})
 	stop = func() {
@@ -109,6 +112,39 @@ func TestPull(t *testing.T) {
 	pull(tag, "a=2", "^using the cached image")
 	pull(first, "a=1", "^$")
 	wantError(t, newCache(t), tag, "cannot pull from "+addr)
+}
+
+func TestCachedImageRunsIfAMovedTagCannotBePulled(t *testing.T) {
+	t.Setenv("DOCKER_CONFIG", t.TempDir())
+	for _, refused := range []string{"/manifests/", "/blobs/"} {
+		var refuses atomic.Bool
+		images := registry.New(registry.Logger(log.New(io.Discard, "", 0)))
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if refuses.Load() && r.Method == http.MethodGet && strings.Contains(r.URL.Path, refused) {
+				w.WriteHeader(http.StatusForbidden)
+				return
+			}
+			images.ServeHTTP(w, r)
+		}))
+		t.Cleanup(server.Close)
+		c, tag := newCache(t), Ref{Name: server.Listener.Addr().String() + "/app:1"}
+		var warnings atomic.Int32
+		c.Say = func(format string, _ ...any) {
+			if strings.HasPrefix(format, "using the cached image") {
+				warnings.Add(1)
+			}
+		}
+		push(t, tag, savedOf(tarOf("a=1")))
+		Release(load(t, c, tag))
+		push(t, tag, savedOf(tarOf("a=2")))
+		refuses.Store(true)
+		wantFiles(t, load(t, c, tag), "a=1")
+		refuses.Store(false)
+		wantFiles(t, load(t, c, tag), "a=2")
+		if got := warnings.Load(); got != 1 {
+			t.Errorf("%s: got %d warnings, want 1", refused, got)
+		}
+	}
 }
 
 // silentRegistry returns the address of a server that must get no request.

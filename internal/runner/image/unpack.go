@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 
@@ -29,7 +30,19 @@ type Unpacked struct {
 // Close lets the cache delete the image when it needs room.
 func (u *Unpacked) Close() {
 	_ = u.used.Close()
-	u.cache.prune(context.Background())
+	u.cache.prune(context.Background(), math.MaxInt64) // deletes only what failed loads have left
+}
+
+// Release closes all images of a run. It first shrinks the cache to its limit, while they are still
+// in use. Shrinking it after each load would delete the image that the run loads next.
+func Release(images ...*Unpacked) {
+	if len(images) > 0 {
+		cache := images[0].cache
+		cache.prune(context.Background(), cache.Limit)
+	}
+	for _, u := range images {
+		u.Close()
+	}
 }
 
 func (u *Unpacked) readConfig() error {
@@ -77,7 +90,6 @@ func (l *loader) fill(ctx context.Context, u *Unpacked, s *source, verb string) 
 	}
 	l.Say("%s the image %s (%s)", verb, l.Name, megabytes(s.size()))
 	l.progress.start(s.size())
-	defer l.prune(ctx)
 	return l.unpack(ctx, u, s)
 }
 
