@@ -25,33 +25,27 @@ func (b *block) dependencies() {
 		other, condition := b.Services[name], b.service.DependsOn[name].Condition
 		switch {
 		case other == nil: // not enabled
-		case condition == whenStarted && len(other.Healthcheck.Test) > 1, condition != whenCompleted && b.isJob(other):
-			// "after" would wait longer than Compose does, and the other service may need this one.
-			b.note("starts together with %s, not after it", name)
+		case condition == whenStarted, condition != whenCompleted && b.isJob(other):
+			b.line("depends", "started", strings.Join(other.peers, " "))
 		default:
-			b.line("after", other.peers...)
+			b.line("depends", "ready", strings.Join(other.peers, " "))
 		}
 	}
 }
 
 func (b *block) lifetime() {
 	s := b.service
-	policy, isLimited := cmp.Or(s.Restart, "no"), false
+	policy := cmp.Or(s.Restart, "no")
 	if deployed := s.Deploy.Restart; deployed != nil {
-		policy, isLimited = deployed.Condition, deployed.MaxAttempts > 0
+		policy = deployed.Condition
 	}
-	restarts := policy != "no" && policy != "none"
 	switch {
 	case b.isJob(s):
 		b.line("once")
-		if restarts {
-			b.note("a job is not restarted; if it fails, the run fails")
-		}
-	case restarts:
+	case strings.HasPrefix(policy, "on-failure"):
+		b.line("respawn", "1s", "on-failure")
+	case policy != "no" && policy != "none":
 		b.line("respawn", "1s")
-		if isLimited || strings.HasPrefix(policy, "on-failure") {
-			b.note("restarts without a limit, also after exit status 0")
-		}
 	}
 	if s.StopSignal != "" {
 		b.line("stopsignal", quote(s.StopSignal))

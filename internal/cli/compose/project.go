@@ -46,10 +46,7 @@ type service struct {
 	Deploy           struct {
 		Replicas  *int
 		Resources struct{ Limits, Reservations object }
-		Restart   *struct {
-			Condition   string
-			MaxAttempts int `json:"max_attempts"`
-		} `json:"restart_policy"`
+		Restart   *struct{ Condition string } `json:"restart_policy"`
 	}
 
 	name  string

@@ -38,7 +38,7 @@ func (c *Crew) AwaitSteady(ctx context.Context) {
 		return
 	}
 	unsteady := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		return errs[c.Number(name)-1] == nil || c.downAndCorrupted(name)
+		return errs[c.Number(name)-1] == nil || c.downAndCorrupted(name) || c.hasFinished(name)
 	})
 	c.reportProblems(unsteady, func(n int) (record.Verdict, time.Duration) {
 		name := unsteady[n]

@@ -1,6 +1,7 @@
 package crew
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -21,13 +22,23 @@ const jobTimeout = 5 * time.Minute
 
 func (c *Crew) isJob(name string) bool { return slices.Contains(c.opt.Jobs, name) }
 
-// WithoutJobs is like Present, but leaves out the jobs.
-func (c *Crew) WithoutJobs() []string { return phrase.Without(c.Present(), c.opt.Jobs) }
+// WithoutJobs is like Present, but leaves out the jobs, and other peers that have finished.
+func (c *Crew) WithoutJobs() []string {
+	return slices.DeleteFunc(phrase.Without(c.Present(), c.opt.Jobs), c.hasFinished)
+}
+
+func (c *Crew) hasFinished(name string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	i := c.peers[name].instance
+	return i != nil && i.endedBy == jobDone
+}
 
 // noteJobDone is called when an instance has ended. The caller holds the lock.
 func (c *Crew) noteJobDone(i *instance) {
-	if c.isJob(i.Peer) && i.endedBy == "" && i.exitStatus() == "" {
-		i.endedBy, i.Ready = jobDone, c.Now()
+	succeeded := i.endedBy == "" && i.exitStatus() == ""
+	if succeeded && (c.isJob(i.Peer) || c.onlyOnFailure(i.Peer) && c.opt.MayFinish(i.Peer)) {
+		i.endedBy, i.Ready = jobDone, cmp.Or(i.Ready, c.Now())
 	}
 }
 

@@ -61,6 +61,32 @@ func (h respawnHistory) uptime(now time.Duration) time.Duration {
 	return h.before + now - h.since
 }
 
+// startRetryDelay is the least pause before a start that a fault has disturbed is repeated.
+const startRetryDelay = time.Second
+
+func (c *Crew) respawnDelay(name string) time.Duration {
+	if c.opt.Respawn == nil {
+		return 0
+	}
+	return c.opt.Respawn(name)
+}
+
+func (c *Crew) onlyOnFailure(name string) bool {
+	return c.opt.OnFailure != nil && c.opt.OnFailure(name)
+}
+
+// restartsAfter reports whether another start follows the death of p. Without Options.Respawn, that
+// is so only if p was not ready yet and a fault has hit a dependency. Whoever restarts a service by
+// hand would then try again, too.
+func (r *respawningProcess) restartsAfter(p Process) bool {
+	c, name := r.crew, r.instance.Peer
+	if c.respawnDelay(name) > 0 {
+		return p.Status() != "" || !c.onlyOnFailure(name)
+	}
+	_, h := r.state()
+	return !isClosed(r.instance.up) && c.dependencyDisturbed(name, h.since)
+}
+
 // respawn keeps a started program running.
 func (c *Crew) respawn(i *instance, first Process, pause time.Duration, start startFunc) Process {
 	r := &respawningProcess{
@@ -83,6 +109,9 @@ func (r *respawningProcess) ended(p Process) {
 	now, died, status := r.crew.Now(), r.stopping.Err() == nil, cmp.Or(p.Status(), "exit status 0")
 	switch {
 	case !died:
+	case !r.restartsAfter(p):
+		died = false // the instance ends, and that is what gets reported
+		r.requestStop()
 	case r.inCrashLoop(now) && r.crew.staysDownIfCorrupted(r.instance, p):
 		r.requestStop() // cancels the next start
 	default:
@@ -122,6 +151,7 @@ func (r *respawningProcess) recordPause(status string, active bool) {
 
 // next starts the program after the pause, once the peer is not frozen. It returns nil if the peer must end.
 func (r *respawningProcess) next() Process {
+	r.crew.AwaitDependencies(r.stopping, r.instance.Peer, 0)
 	for waits := true; waits; {
 		if closedWithin(r.stopping.Done(), r.pause) {
 			return nil

@@ -1,6 +1,7 @@
 package crew
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,8 +26,8 @@ func (c *Crew) Start(ctx context.Context, names []string) error {
 	ctx, stop := c.untilDeath(ctx, names)
 	defer stop()
 	for len(names) > 0 {
-		first := c.withoutDependencies(names)
-		if err := c.startWithin(ctx, first, c.opt.StartTimeout); err != nil {
+		first := c.firstWave(names)
+		if err := c.startWave(ctx, first); err != nil {
 			if death, ok := errors.AsType[endedError](context.Cause(ctx)); ok {
 				return death
 			}
@@ -56,16 +57,6 @@ func (c *Crew) untilDeath(ctx context.Context, names []string) (_ context.Contex
 		watch(nil)
 		cancel(nil)
 	}
-}
-
-// withoutDependencies returns the named peers that need not wait for another one of them.
-// Options.After must have no cycle.
-func (c *Crew) withoutDependencies(names []string) []string {
-	if c.opt.After == nil {
-		return names
-	}
-	starts := phrase.In(names)
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.ContainsFunc(c.opt.After(name), starts) })
 }
 
 // startWithin starts peers in parallel. If they are not ready within limit, the error lists those
@@ -154,7 +145,7 @@ func (c *Crew) powerOn(ctx context.Context, name string) (i *instance, err error
 }
 
 // awaitStart waits until an instance takes commands, or has ended. An end is an error, unless the
-// peer stays down because a fault has corrupted its data.
+// peer has finished its work, or stays down because a fault has corrupted its data.
 func (c *Crew) awaitStart(ctx context.Context, i *instance) error {
 	if c.isJob(i.Peer) {
 		return c.awaitJob(ctx, i)
@@ -172,6 +163,9 @@ func (c *Crew) awaitStart(ctx context.Context, i *instance) error {
 	switch {
 	case err == nil || !isClosed(i.ended):
 		return err
+	case i.endedBy == jobDone:
+		noteReady(i.peer.machine)
+		return nil
 	case i.endedBy == staysDown:
 		return nil
 	}
@@ -243,6 +237,7 @@ func (c *Crew) launch(ctx context.Context, name string) (*instance, error) {
 		return p.instance, nil
 	}
 	i := c.newInstance(p) // before Start, because the peer may attach before Start returns
+	away := p.away
 	c.mu.Unlock()
 	start := func(ctx context.Context) (Process, error) {
 		if waited && ctx.Err() != nil {
@@ -252,8 +247,8 @@ func (c *Crew) launch(ctx context.Context, name string) (*instance, error) {
 		return c.opt.Program.Start(ctx, name, logCapturingMachine{p.machine, c, i})
 	}
 	process, err := start(ctx)
-	if err == nil && c.opt.Respawn != nil && c.opt.Respawn(name) > 0 {
-		process = c.respawn(i, process, c.opt.Respawn(name), start)
+	if err == nil && (c.respawnDelay(name) > 0 || away && len(c.dependencies(name)) > 0) {
+		process = c.respawn(i, process, cmp.Or(c.respawnDelay(name), startRetryDelay), start)
 	}
 	if err != nil {
 		c.endTraffic(p)

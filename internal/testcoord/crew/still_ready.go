@@ -58,10 +58,7 @@ func (c *Crew) AwaitReady(ctx context.Context, names []string, series bool) {
 // probeAtEnd gives a server as long to become ready as a respawn does. If an active fault excuses
 // the server, it warns instead of returning the error.
 func (c *Crew) probeAtEnd(ctx context.Context, name string, series bool) error {
-	m, limit := c.peer(name).machine, c.opt.StartTimeout
-	if c.opt.Respawn != nil {
-		limit += c.opt.Respawn(name)
-	}
+	m, limit := c.peer(name).machine, c.opt.StartTimeout+c.respawnDelay(name)
 	for {
 		hindered := c.hinderingFault() != ""
 		limited, stop := context.WithTimeout(ctx, limit)

@@ -43,6 +43,7 @@ type Crew interface {
 	Stall(name string, s crew.Stall, paused func(site string)) (end func(), err error)
 	Away(name string) (back func())
 	ThawAfter(ctx context.Context, name string, after time.Duration) error
+	AwaitDependencies(ctx context.Context, name string, extra time.Duration)
 	RestartAfterFault(ctx context.Context, name string, extra time.Duration) error
 
 	Fault(ctx context.Context, r network.Fault) error

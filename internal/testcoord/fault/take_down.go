@@ -153,6 +153,7 @@ func (p *faultStep) takeDownAndRestore(ctx context.Context, f chaos.Fault, name 
 // restart starts a peer that a fault has ended. If the fault interrupts that start, a second one
 // follows at once. If the start finishes before the kill, interruptTimed leaves the peer running.
 func (p *faultStep) restart(ctx context.Context, f chaos.Fault, name string, extra time.Duration) error {
+	p.crew.AwaitDependencies(p.stepCtx, name, extra)
 	if f.Into == chaos.Starting && p.stepCtx.Err() == nil {
 		if hit, err := p.interruptTimed(ctx, f, name); err != nil || !hit {
 			return err

@@ -36,6 +36,20 @@ func (s serverProgram) Start(ctx context.Context, name string, m crew.Machine) (
 	return process, err
 }
 
+// MayFinish is false for a peer with a probe or a port. But those of an image describe its own
+// command, and a migration often borrows the image of a server. So with another command, they count
+// only once they have passed.
+func (b *baseProgram) MayFinish(peer string) bool {
+	checks := func(p Probe) bool { return !p.whenUp || len(p.ports) > 0 }
+	if !slices.ContainsFunc(b.specOf(peer).Ready, checks) {
+		return true
+	}
+	own := b.spec.Of(peer)
+	borrowsImage := len(own.Start)+len(own.ImageArgs) > 0 && len(own.Ready)+len(own.Expose) == 0
+	_, served := b.wasReady.Load(peer)
+	return borrowsImage && !served
+}
+
 func (s *Spec) hasJobs() bool { return s.Any(func(s *Spec) bool { return s.Once }) }
 
 // Jobs returns those of some peers that have a "once" line.

@@ -53,6 +53,8 @@ func TestWrongContainerLines(t *testing.T) {
 		twoImages + "for a,b\nalias x\nend":                                 "an alias names one peer",
 		twoImages + forA("user a:b:c"):                                      "invalid user",
 		twoImages + forA("once\nready ping"):                                `"once" excludes`,
+		twoImages + forA("depends on b"):                                    `expected "ready" or "started"`,
+		twoImages + forA("depends started b") + "for b\nafter a\nend":       "cycle in the start order",
 		twoImages + forA("once") + forA("respawn 1s"):                       `"once" excludes`,
 		twoImages + forA("once\nclient c"):                                  "a client runs until the end",
 		twoImages + "ready within 5s every 5s ping":                         "after the timeout",
