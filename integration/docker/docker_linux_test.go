@@ -34,7 +34,7 @@ func TestDocker(t *testing.T) {
 		for name, test := range map[string]func(*testing.T){
 			"matrix": e.matrix, "names": e.names, "errors": e.errors, "desktop": e.desktop,
 			"built": e.built, "maelstrom": e.maelstrom, "explore": e.explore, "images": e.images,
-			"simulation": e.simulation, "lines": e.containerLines, "archive": e.archive, "probe": e.probe,
+			"simulation": e.simulation, "lines": e.containerLines, "archive": e.archive, "probe": e.probe, "volumes": e.volumes,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()

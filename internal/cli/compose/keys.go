@@ -12,7 +12,7 @@ var (
 	convertedKeys = []string{
 		"ports", "expose",
 		"image", "build", "command", "entrypoint", "environment", "env_file", "user", "depends_on", "healthcheck",
-		"restart", "stop_signal", "volumes", "secrets", "configs", "networks", "hostname", "container_name", "links",
+		"restart", "stop_signal", "volumes", "tmpfs", "secrets", "configs", "networks", "hostname", "container_name", "links",
 		"scale", "deploy", "deploy.replicas", "deploy.restart_policy", "deploy.resources", "networks.aliases",
 	}
 	// irrelevantKeys do not change what the services do to each other.
@@ -23,7 +23,7 @@ var (
 	// notedKeys are dropped with a note. Most of them restrict a service, which also runs without them.
 	notedKeys = []string{
 		"platform", "ulimits", "sysctls", "shm_size", "pids_limit", "read_only", "cap_drop", "security_opt",
-		"stop_grace_period", "tmpfs", "tty", "stdin_open", "mem_limit", "mem_reservation", "mem_swappiness", "memswap_limit",
+		"stop_grace_period", "tty", "stdin_open", "mem_limit", "mem_reservation", "mem_swappiness", "memswap_limit",
 		"cpus", "cpuset", "cpu_count", "cpu_percent", "cpu_period", "cpu_quota", "cpu_shares",
 	}
 )

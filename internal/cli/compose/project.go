@@ -37,6 +37,7 @@ type service struct {
 	Environment      map[string]*string
 	DependsOn        map[string]struct{ Condition string } `json:"depends_on"`
 	Volumes          []volume
+	Tmpfs            []string // PATH or PATH:OPTION,…
 	Secrets, Configs []fileUse
 	Expose           []string
 	Ports            []port
@@ -73,6 +74,7 @@ type healthcheck struct {
 type volume struct {
 	Type, Source, Target string
 	ReadOnly             bool `json:"read_only"`
+	Tmpfs                struct{ Mode uint32 }
 	Volume               struct {
 		NoCopy  bool
 		Subpath string

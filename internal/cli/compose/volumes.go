@@ -3,6 +3,7 @@ package compose
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path"
@@ -11,6 +12,7 @@ import (
 	"strings"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 // emptyDir is in the private directory. It stands in for a directory that Docker would create.
@@ -26,17 +28,37 @@ func (b *block) volumes() {
 		case "volume":
 			b.volume(v)
 		case "tmpfs":
-			b.note("%s is on the peer's disk, and is no tmpfs", v.Target)
+			b.volumeLine(v.Target, "empty", fmt.Sprintf("%o", cmp.Or(v.Tmpfs.Mode&0o7777, 0o1777)))
 		default:
 			b.reject("the volume of type %s at %s", v.Type, v.Target)
 		}
 	}
+	for _, entry := range b.service.Tmpfs {
+		b.tmpfs(entry)
+	}
 }
 
-// volume handles a named or anonymous volume. It needs no line, because a peer keeps all its files.
+// tmpfs handles an entry of the key tmpfs, such as "/run:size=1m,mode=755".
+func (b *block) tmpfs(entry string) {
+	target, options, _ := strings.Cut(entry, ":")
+	mode := "1777"
+	hasOwner := strings.Contains(options, "uid=") || strings.Contains(options, "gid=")
+	if _, rest, ok := strings.Cut(options, "mode="); ok && !hasOwner { // root owns a volume, so a mode could lock that owner out
+		mode, _, _ = strings.Cut(rest, ",")
+	}
+	b.volumeLine(target, "empty", quote(mode))
+}
+
+// volumeLine adds a "volume" line, except for a path that the machine provides, such as /dev/shm.
+func (b *block) volumeLine(target string, options ...string) {
+	if target = path.Join("/", target); suite.CheckMountTarget(target) == nil {
+		b.line("volume", append([]string{quote(target)}, options...)...)
+	}
+}
+
+// volume handles a named or anonymous volume.
 func (b *block) volume(v volume) {
 	defined, others := b.Volumes[v.Source], b.sharing(v)
-	hides := func(o volume) bool { return o.Type == "bind" && contains(o.Target, v.Target) }
 	switch {
 	case len(others) > 0:
 		b.reject("sharing the writable volume at %s with %s", v.Target, phrase.List(others))
@@ -44,10 +66,8 @@ func (b *block) volume(v volume) {
 		b.reject("the driver or the options of the volume at %s", v.Target)
 	case v.Volume.NoCopy:
 		b.mountEmpty(v.Target)
-	case slices.ContainsFunc(b.service.Volumes, hides):
-		b.reject("a volume that shows the image's %s inside a mounted directory", v.Target)
 	default:
-		b.note("the volume at %s is on the peer's disk, and exists only if the image or the program creates it", v.Target)
+		b.volumeLine(v.Target)
 	}
 	if defined.External {
 		b.note("the volume at %s starts without its external data", v.Target)

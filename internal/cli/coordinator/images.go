@@ -55,7 +55,7 @@ func (s *session) reloadImages(ctx context.Context, suites []*suite.Suite) error
 		simulator.ReleaseImages()
 	}
 	for _, testSuite := range suites {
-		for _, file := range slices.Concat(testSuite.ImageFiles(), testSuite.MountedFiles()) {
+		for _, file := range testSuite.ImageFiles() {
 			s.fileStamps[file] = fileStamp(file)
 		}
 	}

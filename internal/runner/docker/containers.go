@@ -111,10 +111,7 @@ func (c *containers) fillSharedVolume(ctx context.Context, secrets map[string][]
 // start starts the container of the peer with an index.
 func (c *containers) start(ctx context.Context, index int, peer string, args []string) error {
 	program := c.job.Suite.Program.Of(peer)
-	flags, mounted, err := prepareMounts(program.Mounts)
-	if err != nil {
-		return err
-	}
+	flags := mountFlags(c.job.Suite, peer)
 	for _, alias := range program.Aliases {
 		flags = append(flags, "--network-alias", alias)
 	}
@@ -128,13 +125,13 @@ func (c *containers) start(ctx context.Context, index int, peer string, args []s
 	// resolve to its address, for example if it is "localhost". The second name begins with a
 	// digit, so no peer can have it.
 	name, host := c.nameOf(peer), strconv.Itoa(index)+"-peerlab"
-	err = c.engine.mutate(ctx, nil, slices.Concat(c.createArgs(name, ",readonly"), rights, flags, []string{
+	err := c.engine.mutate(ctx, nil, slices.Concat(c.createArgs(name, ",readonly"), rights, flags, []string{
 		"--network", c.claim.name, "--hostname", peer, "--network-alias", peer, "--network-alias", host,
 		"--init=false", "--no-healthcheck", "--", c.imageOf(peer),
 		"peer", "--name", peer, "--listen", host + ":7800", "--gossip", host + ":7946", "--data", dataDir,
 	}, args)...)
 	if err == nil && len(program.Mounts) > 0 {
-		err = c.engine.mutate(ctx, mounted, "container", "cp", "-", name+":/")
+		err = c.copyMounts(ctx, peer, program.Mounts)
 	}
 	if err == nil {
 		err = c.engine.mutate(ctx, dataArchive(), "container", "cp", "-", name+":/")

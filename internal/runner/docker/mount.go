@@ -2,11 +2,11 @@ package docker
 
 import (
 	"archive/tar"
-	"bytes"
+	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -18,53 +18,76 @@ import (
 // may be remote. The files are copied into the container before it starts. A directory first gets an
 // empty volume, which hides what the image has there.
 
-// prepareMounts returns the flags for "docker create", and the archive for "docker cp".
-func prepareMounts(mounts []lab.Mount) (flags []string, _ io.Reader, _ error) {
-	var archive bytes.Buffer
-	w := tar.NewWriter(&archive)
-	for i, m := range mounts {
-		entries, err := suite.List(m.Source, m.Target)
-		if err == nil {
-			err = writeEntries(w, entries, mounts[i+1:])
-		}
-		if err != nil {
-			return nil, nil, fmt.Errorf("mount %s: %w", m.Source, err)
-		}
-		if entries[0].Mode.IsDir() { // the value of the flag is a line of CSV
-			flags = append(flags, "--mount", `type=volume,volume-nocopy,"dst=`+strings.ReplaceAll(m.Target, `"`, `""`)+`"`)
+// mountFlags returns the flags for "docker create" that give a peer its volumes.
+func mountFlags(of *suite.Suite, peer string) (flags []string) {
+	for _, m := range of.Program.Of(peer).Mounts {
+		volume := `type=volume,"dst=` + strings.ReplaceAll(m.Target, `"`, `""`) + `"` // a line of CSV
+		switch entries := mountEntries(of, peer, m); {
+		case len(entries) == 0:
+			flags = append(flags, "--mount", volume)
+		case entries[0].Mode.IsDir():
+			flags = append(flags, "--mount", volume+",volume-nocopy")
 		}
 	}
-	return flags, &archive, w.Close()
+	return flags
 }
 
-// writeEntries adds files to an archive, except those that later mounts hide.
-func writeEntries(w *tar.Writer, entries []suite.Entry, later []lab.Mount) error {
-	for _, e := range entries {
-		hides := func(m lab.Mount) bool { return strings.HasPrefix(e.Name+"/", m.Target+"/") }
-		if slices.ContainsFunc(later, hides) {
-			continue
-		}
-		if err := writeEntry(w, e); err != nil {
-			return err
+// mountEntries returns what must be copied for a mount or a volume.
+func mountEntries(of *suite.Suite, peer string, m lab.Mount) []suite.Entry {
+	if m.Empty {
+		return []suite.Entry{{Name: m.Target, Mode: os.ModeDir}}
+	}
+	return of.MountedAt(peer, m.Target)
+}
+
+// copyMounts streams the files of some mounts into the container of a peer.
+func (c *containers) copyMounts(ctx context.Context, peer string, mounts []lab.Mount) error {
+	r, w := io.Pipe()
+	copied := make(chan error)
+	go func() {
+		err := c.engine.mutate(ctx, r, "container", "cp", "-", c.nameOf(peer)+":/")
+		_ = r.CloseWithError(err) // never fails
+		copied <- err
+	}()
+	err := writeMounts(tar.NewWriter(w), c.job.Suite, peer, mounts)
+	_ = w.Close() // never fails
+	return cmp.Or(err, <-copied)
+}
+
+func writeMounts(w *tar.Writer, of *suite.Suite, peer string, mounts []lab.Mount) error {
+	for _, m := range mounts {
+		for _, e := range mountEntries(of, peer, m) {
+			if err := writeEntry(w, e, cmp.Or(int64(m.Mode), int64(e.Mode.Perm()))); err != nil {
+				return fmt.Errorf("mount %s: %w", e.Name, err)
+			}
 		}
 	}
-	return nil
+	return w.Close()
 }
 
-func writeEntry(w *tar.Writer, e suite.Entry) error {
-	header := &tar.Header{Name: strings.TrimPrefix(e.Name, "/"), Mode: int64(e.Mode.Perm()), ModTime: time.Now().Truncate(time.Second)}
-	if e.Mode.IsDir() {
+func writeEntry(w *tar.Writer, e suite.Entry, mode int64) error {
+	header := &tar.Header{Name: strings.TrimPrefix(e.Name, "/"), Mode: mode, ModTime: time.Now().Truncate(time.Second)}
+	switch {
+	case e.Mode.IsDir():
 		header.Typeflag = tar.TypeDir
 		return w.WriteHeader(header)
+	case e.Link != "":
+		header.Typeflag, header.Linkname = tar.TypeSymlink, e.Link
+		return w.WriteHeader(header)
 	}
-	data, err := os.ReadFile(e.From)
+	file, err := os.Open(e.From)
 	if err != nil {
 		return err
 	}
-	header.Size = int64(len(data))
+	defer file.Close()
+	info, err := file.Stat()
+	if err != nil {
+		return err
+	}
+	header.Size = info.Size()
 	if err := w.WriteHeader(header); err != nil {
 		return err
 	}
-	_, err = w.Write(data)
+	_, err = io.CopyN(w, file, header.Size)
 	return err
 }

@@ -6,9 +6,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/gofrs/flock"
 
@@ -53,6 +55,7 @@ func (u *Unpacked) readConfig() error {
 	}
 	u.Config = s.config.Config
 	u.ID, u.Env, u.WorkDir = s.Digest(), u.Config.Env, cmp.Or(u.Config.WorkingDir, "/")
+	u.Volumes = slices.Sorted(maps.Keys(u.Config.Volumes))
 	return nil
 }
 

@@ -10,14 +10,15 @@ import (
 	"os"
 	"path"
 	"slices"
+	"strings"
 	"sync"
 
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// archives packs each path of the "files" lines once, into a temporary file. So a further seed does
-// not read the project again, and an edit during a search does not change its runs.
+// archives packs each path of the "files" and "mount" lines once, into a temporary file. So a further
+// seed does not read the project again, and an edit during a search does not change its runs.
 type archives struct {
 	mu sync.Mutex
 	// Both maps are guarded by mu. Their keys are suite.ProjectPath.Version.
@@ -32,7 +33,7 @@ func (a *archives) add(of *suite.Suite) (project []sim.ProjectPath) {
 	if a.entries == nil {
 		a.entries, a.files = map[string][]suite.Entry{}, map[string]string{}
 	}
-	for _, p := range of.Project {
+	for _, p := range slices.Concat(of.Project, of.Mounted) {
 		a.entries[p.Version] = p.Entries
 		project = append(project, sim.ProjectPath{Name: p.Name, From: p.From, Version: p.Version, Peers: p.Peers})
 	}
@@ -101,9 +102,17 @@ func writeEntry(w *zip.Writer, e suite.Entry, buffer []byte) error {
 	return err
 }
 
-// projectHas reports whether the original of a path on machines has this checksum.
-func projectHas(project []sim.ProjectPath, at, sum string) bool {
+// projectHas reports whether the original of a file has this checksum. name is a path on machines,
+// or PEER:PATH for a mounted file.
+func projectHas(project []sim.ProjectPath, name, sum string) bool {
+	peer, at, isMounted := strings.Cut(name, ":")
+	if path.IsAbs(name) {
+		at, isMounted = name, false
+	}
 	return slices.ContainsFunc(project, func(p sim.ProjectPath) bool {
+		if isMounted && !p.IsFor(peer) {
+			return false
+		}
 		data, err := os.ReadFile(p.Original(at))
 		return err == nil && fmt.Sprintf("%08x", crc32.ChecksumIEEE(data)) == sum
 	})

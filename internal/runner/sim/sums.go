@@ -75,11 +75,11 @@ func (s *Simulator) Sums(of *suite.Suite, run *record.Run) (*Sums, error) {
 	return sums, nil
 }
 
-// splitRealFiles divides run.RealFiles into the copies from "files" lines, and all others.
+// splitRealFiles divides run.RealFiles into the copies from "files" and "mount" lines, and all others.
 func splitRealFiles(run *record.Run) (system, project map[string]string) {
 	system, project = map[string]string{}, map[string]string{}
 	for file, sum := range run.RealFiles {
-		if name, isCopy := strings.CutPrefix(file, sim.DataDir+"/"); isCopy {
+		if name, isCopy := strings.CutPrefix(file, sim.DataDir+"/"); isCopy || !strings.HasPrefix(file, "/") {
 			project[name] = sum
 		} else {
 			system[file] = sum

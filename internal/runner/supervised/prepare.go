@@ -112,14 +112,18 @@ func (m *machine) image() *supervisorv1.Image {
 	if !ok {
 		return nil
 	}
-	var mounts []string
+	var mounts, volumes []string
 	for _, mount := range program.Mounts {
-		mounts = append(mounts, mount.Target)
+		if mount.IsVolume {
+			volumes = append(volumes, mount.Target)
+		} else {
+			mounts = append(mounts, mount.Target)
+		}
 	}
 	return &supervisorv1.Image{
 		User: cmp.Or(program.User, image.User), UserFile: image.UserFile, Home: image.Home,
 		StopSignal: cmp.Or(program.StopSignal, image.StopSignal),
-		Mounts:     mounts, LocalNames: m.all.job.Suite.LocalNames(m.name),
+		Mounts:     mounts, Volumes: volumes, LocalNames: m.all.job.Suite.LocalNames(m.name),
 	}
 }
 

@@ -40,15 +40,16 @@ func (l *simulatedLab) applySuite(d *machine.Disk, name string) {
 			addFile(d, f)
 		}
 	}
+	d.AddMounts(l.mountsOf(name))
 	for _, p := range l.project {
-		if isPeer && p.IsFor(name) {
+		if isPeer && p.IsFor(name) && !p.IsMount() {
 			d.AddTemplate(l.archives[p.Archive].template)
 		}
 	}
 }
 
 func addFile(d *machine.Disk, f sim.File) {
-	if f.IsMount || d.ImageRoot() != "" && !f.Mode.IsDir() {
+	if d.ImageRoot() != "" && !f.Mode.IsDir() {
 		d.Hide(f.Path)
 	}
 	if f.Mode.IsDir() {

@@ -5,7 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"path"
+	"slices"
 
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/machine"
@@ -42,7 +42,7 @@ func openArchive(file string) (*archive, error) {
 	a, files := &archive{}, make([]machine.TemplateFile, len(r.File))
 	for i, f := range r.File {
 		files[i] = machine.TemplateFile{
-			Path: path.Join(sim.DataDir, f.Name), Mode: f.Mode(), Size: f.FileInfo().Size(), Sum: f.CRC32,
+			Path: sim.MachinePath(f.Name), Mode: f.Mode(), Size: f.FileInfo().Size(), Sum: f.CRC32,
 			Read: func() []byte { return a.read(f) },
 		}
 	}
@@ -70,7 +70,16 @@ func (l *simulatedLab) archiveError() (err error) {
 	return err
 }
 
-func (l *simulatedLab) noteUsed(f machine.TemplateFile) { l.used[f.Path] = f.Sum }
+// noteUsed records a checksum. A mounted file is named PEER:PATH, because peers often mount
+// different files at one path.
+func (l *simulatedLab) noteUsed(by *machine.Process, f machine.TemplateFile) {
+	name, peer := f.Path, by.Machine.Name
+	mounts := func(p sim.ProjectPath) bool { return p.IsMount() && p.IsFor(peer) && p.Original(f.Path) != "" }
+	if slices.ContainsFunc(l.project, mounts) {
+		name = peer + ":" + name
+	}
+	l.used[name] = f.Sum
+}
 
 // realSums returns the checksums of the real files that programs have used. The rest of a project
 // is left out, so that a new log file does not invalidate the commands that a run has printed.

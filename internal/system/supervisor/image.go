@@ -54,7 +54,7 @@ func newImage(asked *supervisorv1.Image) (i *imageSettings, err error) {
 		i.Home = os.Getenv("HOME")
 	}
 	for _, mount := range asked.GetMounts() {
-		if err := i.chownAll(mount); err != nil {
+		if err := i.chownAll(mount, asked.GetVolumes()); err != nil {
 			return nil, fmt.Errorf("mount at %s: %w", mount, err)
 		}
 	}
@@ -138,9 +138,12 @@ func (i *imageSettings) chown(path string) error {
 	return os.Lchown(path, i.ID, i.Group)
 }
 
-// chownAll is like chown, but includes all that a directory has.
-func (i *imageSettings) chownAll(root string) error {
+// chownAll is like chown, but includes all that a directory has, except for some directories.
+func (i *imageSettings) chownAll(root string, except []string) error {
 	return filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
+		if slices.Contains(except, path) {
+			return fs.SkipDir
+		}
 		return cmp.Or(err, i.chown(path))
 	})
 }

@@ -47,6 +47,10 @@ func TestWrongContainerLines(t *testing.T) {
 		twoImages + forA("mount doc.go $DIR/x"):                             "only variables allowed are params",
 		twoImages + forA("mount testdata /x\nmount testdata /x/"):           "already has a mount",
 		twoImages + forA("mount doc.go /x\nmount doc.go /x/y"):              "already has a mount",
+		twoImages + forA("volume /dev/shm"):                                 "its own /dev",
+		twoImages + forA("volume /x empty"):                                 "an octal mode",
+		twoImages + forA("volume /x full 755"):                              "an octal mode",
+		twoImages + forA("mount doc.go /x\nvolume /x/y"):                    "already has a mount",
 		twoImages + forA("alias B"):                                         "already a host name of b",
 		twoImages + forA("alias x") + "for b\nalias x\nend":                 "already a host name of a",
 		twoImages + forA("alias 10.0.0.1"):                                  "invalid alias",
@@ -74,7 +78,7 @@ func TestRunnersRejectContainerLines(t *testing.T) {
 	t.Parallel()
 	for lines, want := range map[string]string{
 		forA("once"): "process pods docker", "needs images": "pods docker", forA("image ./app.tar"): "process docker",
-		forA("user 1"): "docker", forA("alias x"): "docker", forA("mount doc.go /x"): "docker",
+		forA("user 1"): "docker", forA("volume /x"): "docker", forA("alias x"): "docker", forA("mount doc.go /x"): "docker",
 	} {
 		for _, runner := range []string{"process", "pods", "docker"} {
 			if _, err := parseFor(runner, twoImages+"program p $PORT\n"+lines); (err == nil) != strings.Contains(want, runner) {

@@ -28,7 +28,7 @@ type Entry struct {
 	Name, From string
 	// Mode has its permissions, and fs.ModeDir for a directory.
 	Mode fs.FileMode
-	// Link is the relative target of a symbolic link, or "". Only a ProjectPath has links.
+	// Link is the target of a symbolic link, or "". Only a ProjectPath has links.
 	Link string
 	// Size and ModTime, in Unix nanoseconds, make the entry of an edited file differ. Only the files
 	// of a ProjectPath have them.

@@ -19,10 +19,10 @@ func init() {
 		docRow{"files PATH…", "copies [files and directories](servers.md#files) into each peer's directory, at their relative paths"})
 }
 
-// ProjectPath is a file or directory from a "files" line.
+// ProjectPath is a file or directory from a "files" or "mount" line.
 type ProjectPath struct {
-	// Name is its path in a peer's directory, which may be ".". From is its absolute path on this
-	// computer.
+	// Name is its path in a peer's directory, which may be ".", or the absolute target of a mount.
+	// From is its absolute path on this computer.
 	Name, From string
 	// Peers get a copy. It is nil for all peers.
 	Peers []string
@@ -34,8 +34,19 @@ type ProjectPath struct {
 	byName  map[string]int // indexes in Entries
 	bytes   int64
 	omitted []string // Options.Outputs, and the files of images
+	hidden  []string // the targets of the mounts inside this one
 	output  ownOutput
 }
+
+// newProjectPath returns a path that is not listed yet.
+func (p *parser) newProjectPath(name, from string, peers []string) *ProjectPath {
+	return &ProjectPath{
+		Name: name, From: from, Peers: peers, omitted: slices.Concat(p.Outputs, p.suite.ImageFiles()),
+		output: ownOutput{isOwnFile: p.IsOwnFile, files: p.Outputs, dirs: p.OutputDirs, logDir: p.LogDir, peers: p.Names.Peers},
+	}
+}
+
+func (pp *ProjectPath) isMount() bool { return path.IsAbs(pp.Name) }
 
 func (pp *ProjectPath) isFor(peer string) bool {
 	return pp.Peers == nil || slices.Contains(pp.Peers, peer)
@@ -93,9 +104,7 @@ func (p *parser) addProjectPath(name string, peers []string) error {
 		return errors.New(`the path must be relative, and inside the suite's directory; ` +
 			`for a project above that, begin the suite with "paths from .."`)
 	}
-	added := &ProjectPath{Name: path.Clean(filepath.ToSlash(name)), From: from, Peers: peers}
-	added.omitted = slices.Concat(p.Outputs, p.suite.ImageFiles())
-	added.output = ownOutput{isOwnFile: p.IsOwnFile, files: p.Outputs, dirs: p.OutputDirs, logDir: p.LogDir, peers: p.Names.Peers}
+	added := p.newProjectPath(path.Clean(filepath.ToSlash(name)), from, peers)
 	if err := added.list(); err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 	"slices"
 )
 
-// Limits of one path in a "files" line.
+// Limits of one path in a "files" or "mount" line.
 const (
 	maxProjectEntries = 200_000
 	maxProjectBytes   = 1 << 30
@@ -39,20 +39,21 @@ func (s *Suite) WithCurrentProject() (*Suite, error) {
 	current := *s
 	current.Project = nil
 	for _, old := range s.Project {
-		pp := &ProjectPath{Name: old.Name, From: old.From, Peers: old.Peers, omitted: old.omitted, output: old.output}
+		pp := *old
 		if err := pp.list(); err != nil {
 			return nil, fmt.Errorf("cannot copy %s: %w", pp.Name, err)
 		}
-		current.Project = append(current.Project, pp)
+		current.Project = append(current.Project, &pp)
 	}
 	return &current, nil
 }
 
-// ProjectChanged reports whether a "files" line would now copy something else, or fail.
+// ProjectChanged reports whether a "files" or "mount" line would now copy something else, or fail.
 func (s *Suite) ProjectChanged() bool {
-	current, err := s.WithCurrentProject()
-	sameVersion := func(a, b *ProjectPath) bool { return a.Version == b.Version }
-	return err != nil || !slices.EqualFunc(s.Project, current.Project, sameVersion)
+	return slices.ContainsFunc(slices.Concat(s.Project, s.Mounted), func(old *ProjectPath) bool {
+		current := *old
+		return current.list() != nil || current.Version != old.Version
+	})
 }
 
 // list finds the entries, except for peerlab's output and the suite's images.
@@ -69,7 +70,7 @@ func (pp *ProjectPath) list() error {
 	if pp.Name != "." && !isOneOf(pp.From, pp.output.dirs) && pp.output.fills(pp.From) {
 		pp.output = ownOutput{} // the line asks for an earlier report
 	}
-	pp.byName = map[string]int{}
+	pp.Entries, pp.byName, pp.bytes = nil, map[string]int{}, 0
 	l := projectListing{pp, withoutLinks(pp.From), sha256.New()}
 	err := l.add(pp.From, pp.Name, skipped)
 	pp.Version = fmt.Sprintf("%x", l.version.Sum(nil))
@@ -108,14 +109,26 @@ func (l projectListing) addContents(dir Entry, skipped []fs.FileInfo) error {
 		base, kind := inside[i].Name(), inside[i].Type()
 		from, name := filepath.Join(dir.From, base), path.Join(dir.Name, base)
 		switch {
-		case IsNeverCopied(base), l.output.has(dir.From, inside[i]):
+		case IsNeverCopied(base) && !l.isMount(): // as in Docker, a program can ask git for its version
+		case slices.Contains(l.hidden, name), l.output.has(dir.From, inside[i]):
 		case kind.IsDir() || kind.IsRegular():
 			err = l.add(from, name, skipped)
+		case kind == fs.ModeSymlink && l.isMount():
+			err = l.keepLink(from, name)
 		case kind == fs.ModeSymlink && !isAbsent(from):
 			err = l.addLink(from, name, skipped)
 		}
 	}
 	return err
+}
+
+// keepLink adds a link as it is. In an image, no link can lead to a file of this computer.
+func (l projectListing) keepLink(from, name string) error {
+	target, err := os.Readlink(from)
+	if err != nil {
+		return err
+	}
+	return l.addEntry(Entry{Name: name, From: from, Mode: fs.ModeSymlink | fs.ModePerm, Link: filepath.ToSlash(target)})
 }
 
 // addLink keeps a link whose target is copied too, as node_modules/.bin needs. Any other link

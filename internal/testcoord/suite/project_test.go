@@ -144,3 +144,36 @@ func TestProjectChanged(t *testing.T) {
 		}
 	}
 }
+
+func TestMountedFiles(t *testing.T) {
+	t.Parallel()
+	dir := dirWith(t, "lib/a .git/HEAD report/run.json x.seed-1.lab x.private/key")
+	testfile.Write(t, dir+"/x.private/.gitignore", ComposeMark)
+	if err := errors.Join(os.Symlink("/etc", dir+"/out"), os.Symlink("nowhere", dir+"/broken")); err != nil {
+		t.Fatal(err)
+	}
+	s, err := parseProject(dir, "image app\nfor alice,bob\nvolume /a\nmount . /a\nend\n"+
+		"for bob\nvolume /a/lib\nvolume /a/.git\nmount x.private/key /key\nend")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for peer, want := range map[string]string{
+		"alice": "/a /a/.git /a/.git/HEAD /a/broken>nowhere /a/lib /a/lib/a /a/out>/etc",
+		"bob":   "/a /a/broken>nowhere /a/out>/etc /key",
+	} {
+		var got []string
+		for _, m := range s.Program.Of(peer).Mounts {
+			for _, e := range s.MountedAt(peer, m.Target) {
+				got = append(got, strings.TrimSuffix(e.Name+">"+e.Link, ">"))
+			}
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s: got %s, want %s", peer, got, want)
+		}
+	}
+	before := s.ProjectChanged()
+	testfile.Write(t, dir+"/lib/new", "")
+	if before || !s.ProjectChanged() {
+		t.Errorf("got a change before the edit (%t), or none after it", before)
+	}
+}

@@ -1770,7 +1770,9 @@ type Image struct {
 	// The paths at which the runner has put copies for "mount" lines. The user becomes their owner.
 	Mounts []string `protobuf:"bytes,5,rep,name=mounts,proto3" json:"mounts,omitempty"`
 	// Paths, relative to WORKDIR, for which the peer gets files from the suite's directory.
-	LocalNames    []string `protobuf:"bytes,6,rep,name=local_names,json=localNames,proto3" json:"local_names,omitempty"`
+	LocalNames []string `protobuf:"bytes,6,rep,name=local_names,json=localNames,proto3" json:"local_names,omitempty"`
+	// The paths of "volume" lines. They keep their owners, also inside a mount.
+	Volumes       []string `protobuf:"bytes,7,rep,name=volumes,proto3" json:"volumes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1843,6 +1845,13 @@ func (x *Image) GetMounts() []string {
 func (x *Image) GetLocalNames() []string {
 	if x != nil {
 		return x.LocalNames
+	}
+	return nil
+}
+
+func (x *Image) GetVolumes() []string {
+	if x != nil {
+		return x.Volumes
 	}
 	return nil
 }
@@ -2053,7 +2062,7 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\n" +
 	"LacksEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa6\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc0\x01\n" +
 	"\x05Image\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x1f\n" +
 	"\vstop_signal\x18\x02 \x01(\tR\n" +
@@ -2062,7 +2071,8 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\x04home\x18\x04 \x01(\tR\x04home\x12\x16\n" +
 	"\x06mounts\x18\x05 \x03(\tR\x06mounts\x12\x1f\n" +
 	"\vlocal_names\x18\x06 \x03(\tR\n" +
-	"localNames\"(\n" +
+	"localNames\x12\x18\n" +
+	"\avolumes\x18\a \x03(\tR\avolumes\"(\n" +
 	"\x10SetFaultsRequest\x12\x14\n" +
 	"\x05rules\x18\x01 \x03(\tR\x05rules\"\x13\n" +
 	"\x11SetFaultsResponse*S\n" +
