@@ -22,7 +22,9 @@ for     db
   user  1000:1001
 end
 for     job
-  program sh -ec "cat /etc/app/shipped; grep orders-db /etc/hosts"
+  program sh -ec "cat /etc/app/shipped; grep orders-db /etc/hosts; grep '127.0.0.9 db' /etc/hosts; pwd | grep /new/dir"
+  host db 127.0.0.9
+  workdir /new/dir
   once
 end
 all     sh 'cd /etc/app; echo * sub/* $(cat a /new/parent/note; id -u; id -g; grep -c "[[:space:]]db$" /etc/hosts)'
@@ -35,7 +37,7 @@ db      sh "grep first /etc/app/a"
 db      note
 `
 
-// containerLines runs "mount", "alias", "user" and "once", with and without "needs images".
+// containerLines runs the lines that configure a container, with and without "needs images".
 func (e *engine) containerLines(t *testing.T) {
 	image := e.Image(t, "registry.example/lines:1", sandbox.Contents{
 		Programs: []string{"sh", "sleep", "cat", "grep", "id"},

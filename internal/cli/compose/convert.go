@@ -38,8 +38,9 @@ func convert(p *project, suiteName string) *converter {
 		secrets: map[string]string{}, private: map[string]privateFile{}, hosts: map[string]*service{},
 	}
 	if off := phrase.Without(sortedKeys(p.written.Services), sortedKeys(p.Services)); len(off) > 0 {
-		c.notes = append(c.notes, "left out, for lack of replicas or of a profile in COMPOSE_PROFILES: "+phrase.List(off))
+		fmt.Fprintf(&c.blocks, "# left out, for lack of replicas or of a profile in COMPOSE_PROFILES: %s\n", phrase.List(off))
 	}
+	c.noteBuilds()
 	c.namePeers()
 	for _, s := range p.services() {
 		(&block{c, s}).convert()
@@ -74,6 +75,7 @@ func (b *block) convert() {
 	b.lifetime()
 	b.health()
 	b.networks()
+	b.extraHosts()
 	b.otherKeys()
 	if len(peers) > 1 { // an alias is for one peer
 		fmt.Fprintf(&b.blocks, "end\nfor     %s\n", peers[0])

@@ -14,14 +14,15 @@ var (
 		"image", "build", "command", "entrypoint", "environment", "env_file", "user", "depends_on", "healthcheck",
 		"restart", "stop_signal", "volumes", "tmpfs", "secrets", "configs", "networks", "hostname", "container_name", "links",
 		"scale", "deploy", "deploy.replicas", "deploy.restart_policy", "deploy.resources", "networks.aliases",
+		"working_dir", "extra_hosts",
 	}
 	// irrelevantKeys do not change what the services do to each other.
 	irrelevantKeys = []string{
 		"labels", "label_file", "annotations", "logging", "pull_policy", "profiles", "init", "develop", "attach",
 		"deploy.mode", "deploy.labels", "deploy.placement", "deploy.update_config", "deploy.rollback_config", "deploy.endpoint_mode",
 	}
-	// notedKeys are dropped with a note. Most of them restrict a service, which also runs without them.
-	notedKeys = []string{
+	// droppedKeys get only a comment. Most of them restrict a service, which also runs without them.
+	droppedKeys = []string{
 		"platform", "ulimits", "sysctls", "shm_size", "pids_limit", "read_only", "cap_drop", "security_opt",
 		"stop_grace_period", "tty", "stdin_open", "mem_limit", "mem_reservation", "mem_swappiness", "memswap_limit",
 		"cpus", "cpuset", "cpu_count", "cpu_percent", "cpu_period", "cpu_quota", "cpu_shares",
@@ -34,7 +35,7 @@ func (b *block) otherKeys() {
 	for _, key := range b.service.allKeys() {
 		switch {
 		case slices.Contains(convertedKeys, key), slices.Contains(irrelevantKeys, key):
-		case slices.Contains(notedKeys, key):
+		case slices.Contains(droppedKeys, key):
 			dropped = append(dropped, key)
 		default:
 			b.reject("the Compose key %s", key)
@@ -47,7 +48,7 @@ func (b *block) otherKeys() {
 		dropped = append(dropped, "deploy.resources")
 	}
 	if len(dropped) > 0 {
-		b.note("runs without %s", phrase.List(dropped))
+		b.comment("runs without %s", phrase.List(dropped))
 	}
 }
 

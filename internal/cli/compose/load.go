@@ -65,13 +65,23 @@ func findCompose(ctx context.Context) ([]string, error) {
 		"install it from Docker or conda-forge. It needs no Docker engine")
 }
 
-// run returns the output of a command, and whether it wrote to standard error.
+// run returns the output of a command, and whether it printed a warning that matters.
 func run(ctx context.Context, command []string, flags ...string) (output []byte, warned bool, err error) {
 	var stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, command[0], slices.Concat(command[1:], flags)...) //nolint:gosec // the user's Compose
 	cmd.Stderr = &stderr
 	output, err = cmd.Output()
-	return output, stderr.Len() > 0, err
+	return output, hasWarning(stderr.String()), err
+}
+
+// hasWarning ignores the warning about the key "version", which changes nothing.
+func hasWarning(stderr string) bool {
+	for line := range strings.Lines(stderr) {
+		if !strings.Contains(line, "`version` is obsolete") {
+			return true
+		}
+	}
+	return false
 }
 
 // decode reads the output of "docker compose config --format json".

@@ -2,6 +2,7 @@ package compose
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -79,12 +80,12 @@ func (b *block) aliases() {
 	}
 	switch {
 	case len(s.peers) > 1:
-		b.note("its host names reach only %s, and not all replicas", peer)
+		b.comment("its host names reach only %s, and not all replicas", peer)
 	case peer != s.name:
-		b.note("its peer is named %s", peer)
+		b.comment("its peer is named %s", peer)
 	}
 	if s.Hostname != "" && s.Hostname != peer {
-		b.note("its own host name is that of its peer, not %s", s.Hostname)
+		b.comment("its own host name is that of its peer, not %s", s.Hostname)
 	}
 	for _, key := range []string{"hostname", "container_name"} {
 		b.noteShown(key, fmt.Sprint(s.keys[key]), b.written.setting(s, key))
@@ -96,7 +97,7 @@ func (b *block) networks() {
 	own := sortedKeys(b.service.Networks)
 	for _, name := range own {
 		if b.Networks[name].External {
-			b.note("the external network %s has only the services of this file", name)
+			b.note("the external network %s has only the services of this file; add any other that it needs", name)
 		}
 	}
 	var separated []string
@@ -106,6 +107,31 @@ func (b *block) networks() {
 		}
 	}
 	if len(separated) > 0 {
-		b.note("can reach %s, because all peers share one network", phrase.List(separated))
+		b.comment("can reach %s, because all peers share one network", phrase.List(separated))
+	}
+}
+
+// nowhere replaces "host-gateway", which would be the user's computer. RFC 5737 reserves this
+// address. The name must still resolve, or a proxy that mentions it would not start.
+const nowhere = "203.0.113.1"
+
+// extraHosts gives each name of extra_hosts one address, and prefers IPv4.
+func (b *block) extraHosts() {
+	addresses := map[string]string{}
+	for _, entry := range b.service.ExtraHosts {
+		if !strings.Contains(entry, "=") { // an older Compose prints NAME:IP
+			entry = strings.Replace(entry, ":", "=", 1)
+		}
+		name, ip, _ := strings.Cut(strings.ToLower(entry), "=")
+		if old := addresses[name]; old == "" || strings.Contains(old, ":") {
+			addresses[name] = strings.Replace(ip, "host-gateway", nowhere, 1)
+		}
+	}
+	delete(addresses, "localhost") // Docker's own entry comes first
+	for _, name := range sortedKeys(addresses) {
+		b.line("host", quote(name), quote(addresses[name]))
+		if ip, _ := netip.ParseAddr(addresses[name]); !ip.IsLoopback() && !ip.IsUnspecified() {
+			b.note("%s is outside the test; if the service needs a server there, use another service instead", name)
+		}
 	}
 }

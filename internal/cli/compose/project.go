@@ -32,6 +32,8 @@ type service struct {
 	StopSignal                     string `json:"stop_signal"`
 	// Command and Entrypoint are nil if those of the image apply.
 	Command, Entrypoint []string
+	WorkingDir          string   `json:"working_dir"`
+	ExtraHosts          []string `json:"extra_hosts"`
 	Links               []string
 	// Environment includes the variables of env_file. An unset variable is nil.
 	Environment      map[string]*string

@@ -23,12 +23,25 @@ func (b *block) program() {
 		b.reject("an empty command or entrypoint")
 	}
 	b.noteShown("the name of the image", s.Image, b.written.setting(s, "image"))
-	if s.keys["build"] != nil {
-		b.note(`peerlab builds no images; run "docker compose build" first`)
+	if s.WorkingDir != "" {
+		b.line("workdir", quote(s.WorkingDir))
 	}
 	if s.User != "" {
 		b.line("user", quote(s.User))
 		b.noteShown("the user", s.User, b.written.setting(s, "user"))
+	}
+}
+
+// noteBuilds names all services whose images the user must build.
+func (c *converter) noteBuilds() {
+	var names []string
+	for _, s := range c.services() {
+		if s.keys["build"] != nil {
+			names = append(names, s.name)
+		}
+	}
+	if len(names) > 0 {
+		c.notes = append(c.notes, `peerlab builds no images; first run "docker compose build" for `+phrase.List(names))
 	}
 }
 
@@ -42,6 +55,6 @@ func (b *block) environment() {
 		}
 	}
 	if len(unset) > 0 {
-		b.note("variables without a value keep that of the image, if any: %s", phrase.JoinFirst(unset, 5, ", "))
+		b.comment("variables without a value keep that of the image, if any: %s", phrase.JoinFirst(unset, 5, ", "))
 	}
 }

@@ -3,8 +3,8 @@
 //
 //	err := compose.Write(ctx, os.Stdout, []string{"compose.yaml"}, "shop")
 //
-// Each setting that a program could notice becomes a line, a note, or an "unsupported" line, which
-// the parser rejects.
+// Each setting that a program could notice becomes a line, a comment, or an "unsupported" line,
+// which the parser rejects. A note is printed only if the user must act.
 package compose
 
 import (

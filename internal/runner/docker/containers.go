@@ -115,6 +115,9 @@ func (c *containers) start(ctx context.Context, index int, peer string, args []s
 	for _, alias := range program.Aliases {
 		flags = append(flags, "--network-alias", alias)
 	}
+	if program.WorkDir != "" {
+		flags = append(flags, "--workdir", program.WorkDir)
+	}
 	rights := []string{"--user", unprivileged, "--cap-drop=ALL", "--security-opt=no-new-privileges"}
 	if program.IsServer() {
 		rights = []string{"--user=0:0", "--cap-add=NET_ADMIN"}

@@ -24,7 +24,7 @@ func (all *machines) prepare(ctx context.Context) error {
 	shared := all.sharedPeersRequest()
 	return all.each(func(m *machine) (err error) {
 		request := proto.CloneOf(shared)
-		request.Image = m.image()
+		request.Image, request.ExtraHosts = m.image(), all.job.Suite.Program.Of(m.name).HostAddresses()
 		if m.prepared, err = m.client.SetPeers(ctx, request); err != nil {
 			return callError(err)
 		}

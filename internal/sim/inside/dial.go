@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"strings"
 	"sync"
 	"time"
 
@@ -19,6 +20,11 @@ const lookUpTimeout = 10 * time.Second
 
 // Dial opens a TCP connection as if from the peer's machine.
 func (m machine) Dial(ctx context.Context, addr string) (net.Conn, error) {
+	if host, port, err := net.SplitHostPort(addr); err == nil && m.all.spec.Program != nil {
+		if ip := m.all.spec.Program.Of(m.name).HostAddresses()[strings.ToLower(host)]; ip != "" {
+			addr = net.JoinHostPort(ip, port)
+		}
+	}
 	// Go's resolver would use the files of the coordinator's machine, and cache an address after a move.
 	if host, port, err := net.SplitHostPort(addr); err == nil && m.all.peerAt(host) != "" {
 		ip, err := m.lookUp(ctx, host)

@@ -72,10 +72,10 @@ func (w *World) vacant(ip netip.Addr) bool {
 
 // Publish replaces a file, such as /etc/hosts after a move, on each machine that has it. Programs
 // see a new modification time.
-func (w *World) Publish(path string, content []byte) {
+func (w *World) Publish(path string, contentOf func(machine string) []byte) {
 	for _, m := range w.machines {
 		if m.Disk.find(m.Disk.root, path, true).node != nil {
-			m.replaceFile(path, content)
+			m.replaceFile(path, contentOf(m.Name))
 			m.hideNames()
 		}
 	}

@@ -91,6 +91,7 @@ func (m *machine) prepareContainer(r *supervisorv1.SetPeersRequest) (err error) 
 		addressByName[hostname] = r.GetPeers()[peer]
 	}
 	maps.Copy(addressByName, r.GetPeers())
+	maps.Copy(addressByName, r.GetExtraHosts())
 	hosts := slices.Collect(maps.Keys(addressByName))
 	for _, at := range m.peers {
 		hosts = append(hosts, at.Addr().String())

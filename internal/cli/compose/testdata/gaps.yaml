@@ -2,7 +2,7 @@ name: shop
 services:
   a:
     image: registry.example/app
-    working_dir: /${PASSWORD}
+    cgroup_parent: /${PASSWORD}
     healthcheck: {disable: true}
     volumes: ["shared:/shared", "./exchange:/exchange", "/srv/elsewhere:/host", "remote:/remote"]
     networks: {default: {ipv4_address: 192.0.2.2, aliases: [both]}}

@@ -1576,7 +1576,9 @@ type SetPeersRequest struct {
 	// Whether Wipe may follow. A supervisor in a container then notes all files.
 	WillWipe bool `protobuf:"varint,7,opt,name=will_wipe,json=willWipe,proto3" json:"will_wipe,omitempty"`
 	// The links that the kernel makes from the first SetFaults on, as JSON of network.Links. May be empty.
-	Links         string `protobuf:"bytes,8,opt,name=links,proto3" json:"links,omitempty"`
+	Links string `protobuf:"bytes,8,opt,name=links,proto3" json:"links,omitempty"`
+	// The IP addresses of further host names, for this machine only. They win over the names of peers.
+	ExtraHosts    map[string]string `protobuf:"bytes,9,rep,name=extra_hosts,json=extraHosts,proto3" json:"extra_hosts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1665,6 +1667,13 @@ func (x *SetPeersRequest) GetLinks() string {
 		return x.Links
 	}
 	return ""
+}
+
+func (x *SetPeersRequest) GetExtraHosts() map[string]string {
+	if x != nil {
+		return x.ExtraHosts
+	}
+	return nil
 }
 
 type SetPeersResponse struct {
@@ -2030,7 +2039,7 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\x05other\x18\x01 \x01(\tR\x05other\"\r\n" +
 	"\vWipeRequest\"$\n" +
 	"\fWipeResponse\x12\x14\n" +
-	"\x05whole\x18\x01 \x01(\bR\x05whole\"\xdc\x04\n" +
+	"\x05whole\x18\x01 \x01(\bR\x05whole\"\xf4\x05\n" +
 	"\x0fSetPeersRequest\x12G\n" +
 	"\x05peers\x18\x01 \x03(\v21.peerlab.supervisor.v1.SetPeersRequest.PeersEntryR\x05peers\x12\x1c\n" +
 	"\tbootstrap\x18\x02 \x01(\tR\tbootstrap\x12\x16\n" +
@@ -2040,7 +2049,9 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\thostnames\x18\x05 \x03(\v25.peerlab.supervisor.v1.SetPeersRequest.HostnamesEntryR\thostnames\x122\n" +
 	"\x05image\x18\x06 \x01(\v2\x1c.peerlab.supervisor.v1.ImageR\x05image\x12\x1b\n" +
 	"\twill_wipe\x18\a \x01(\bR\bwillWipe\x12\x14\n" +
-	"\x05links\x18\b \x01(\tR\x05links\x1a8\n" +
+	"\x05links\x18\b \x01(\tR\x05links\x12W\n" +
+	"\vextra_hosts\x18\t \x03(\v26.peerlab.supervisor.v1.SetPeersRequest.ExtraHostsEntryR\n" +
+	"extraHosts\x1a8\n" +
 	"\n" +
 	"PeersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -2049,6 +2060,9 @@ const file_peerlab_supervisor_v1_supervisor_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a<\n" +
 	"\x0eHostnamesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a=\n" +
+	"\x0fExtraHostsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc4\x02\n" +
 	"\x10SetPeersResponse\x12!\n" +
@@ -2119,7 +2133,7 @@ func file_peerlab_supervisor_v1_supervisor_proto_rawDescGZIP() []byte {
 }
 
 var file_peerlab_supervisor_v1_supervisor_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_peerlab_supervisor_v1_supervisor_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_peerlab_supervisor_v1_supervisor_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_peerlab_supervisor_v1_supervisor_proto_goTypes = []any{
 	(Role)(0),                       // 0: peerlab.supervisor.v1.Role
 	(Signal)(0),                     // 1: peerlab.supervisor.v1.Signal
@@ -2155,7 +2169,8 @@ var file_peerlab_supervisor_v1_supervisor_proto_goTypes = []any{
 	nil,                             // 31: peerlab.supervisor.v1.SetPeersRequest.PeersEntry
 	nil,                             // 32: peerlab.supervisor.v1.SetPeersRequest.OtherHostsEntry
 	nil,                             // 33: peerlab.supervisor.v1.SetPeersRequest.HostnamesEntry
-	nil,                             // 34: peerlab.supervisor.v1.SetPeersResponse.LacksEntry
+	nil,                             // 34: peerlab.supervisor.v1.SetPeersRequest.ExtraHostsEntry
+	nil,                             // 35: peerlab.supervisor.v1.SetPeersResponse.LacksEntry
 }
 var file_peerlab_supervisor_v1_supervisor_proto_depIdxs = []int32{
 	5,  // 0: peerlab.supervisor.v1.ConnectRequest.hello:type_name -> peerlab.supervisor.v1.Hello
@@ -2168,36 +2183,37 @@ var file_peerlab_supervisor_v1_supervisor_proto_depIdxs = []int32{
 	32, // 7: peerlab.supervisor.v1.SetPeersRequest.other_hosts:type_name -> peerlab.supervisor.v1.SetPeersRequest.OtherHostsEntry
 	33, // 8: peerlab.supervisor.v1.SetPeersRequest.hostnames:type_name -> peerlab.supervisor.v1.SetPeersRequest.HostnamesEntry
 	28, // 9: peerlab.supervisor.v1.SetPeersRequest.image:type_name -> peerlab.supervisor.v1.Image
-	34, // 10: peerlab.supervisor.v1.SetPeersResponse.lacks:type_name -> peerlab.supervisor.v1.SetPeersResponse.LacksEntry
-	3,  // 11: peerlab.supervisor.v1.SupervisorService.Connect:input_type -> peerlab.supervisor.v1.ConnectRequest
-	7,  // 12: peerlab.supervisor.v1.MachineService.Exec:input_type -> peerlab.supervisor.v1.ExecRequest
-	10, // 13: peerlab.supervisor.v1.MachineService.Signal:input_type -> peerlab.supervisor.v1.SignalRequest
-	12, // 14: peerlab.supervisor.v1.MachineService.ReadGauge:input_type -> peerlab.supervisor.v1.ReadGaugeRequest
-	14, // 15: peerlab.supervisor.v1.MachineService.Dial:input_type -> peerlab.supervisor.v1.DialRequest
-	16, // 16: peerlab.supervisor.v1.MachineService.PutFile:input_type -> peerlab.supervisor.v1.PutFileRequest
-	24, // 17: peerlab.supervisor.v1.MachineService.Wipe:input_type -> peerlab.supervisor.v1.WipeRequest
-	26, // 18: peerlab.supervisor.v1.MachineService.SetPeers:input_type -> peerlab.supervisor.v1.SetPeersRequest
-	29, // 19: peerlab.supervisor.v1.MachineService.SetFaults:input_type -> peerlab.supervisor.v1.SetFaultsRequest
-	18, // 20: peerlab.supervisor.v1.MachineService.CountTraffic:input_type -> peerlab.supervisor.v1.CountTrafficRequest
-	20, // 21: peerlab.supervisor.v1.MachineService.SetPlug:input_type -> peerlab.supervisor.v1.SetPlugRequest
-	22, // 22: peerlab.supervisor.v1.MachineService.ResetConnection:input_type -> peerlab.supervisor.v1.ResetConnectionRequest
-	4,  // 23: peerlab.supervisor.v1.SupervisorService.Connect:output_type -> peerlab.supervisor.v1.ConnectResponse
-	9,  // 24: peerlab.supervisor.v1.MachineService.Exec:output_type -> peerlab.supervisor.v1.ExecResponse
-	11, // 25: peerlab.supervisor.v1.MachineService.Signal:output_type -> peerlab.supervisor.v1.SignalResponse
-	13, // 26: peerlab.supervisor.v1.MachineService.ReadGauge:output_type -> peerlab.supervisor.v1.ReadGaugeResponse
-	15, // 27: peerlab.supervisor.v1.MachineService.Dial:output_type -> peerlab.supervisor.v1.DialResponse
-	17, // 28: peerlab.supervisor.v1.MachineService.PutFile:output_type -> peerlab.supervisor.v1.PutFileResponse
-	25, // 29: peerlab.supervisor.v1.MachineService.Wipe:output_type -> peerlab.supervisor.v1.WipeResponse
-	27, // 30: peerlab.supervisor.v1.MachineService.SetPeers:output_type -> peerlab.supervisor.v1.SetPeersResponse
-	30, // 31: peerlab.supervisor.v1.MachineService.SetFaults:output_type -> peerlab.supervisor.v1.SetFaultsResponse
-	19, // 32: peerlab.supervisor.v1.MachineService.CountTraffic:output_type -> peerlab.supervisor.v1.CountTrafficResponse
-	21, // 33: peerlab.supervisor.v1.MachineService.SetPlug:output_type -> peerlab.supervisor.v1.SetPlugResponse
-	23, // 34: peerlab.supervisor.v1.MachineService.ResetConnection:output_type -> peerlab.supervisor.v1.ResetConnectionResponse
-	23, // [23:35] is the sub-list for method output_type
-	11, // [11:23] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	34, // 10: peerlab.supervisor.v1.SetPeersRequest.extra_hosts:type_name -> peerlab.supervisor.v1.SetPeersRequest.ExtraHostsEntry
+	35, // 11: peerlab.supervisor.v1.SetPeersResponse.lacks:type_name -> peerlab.supervisor.v1.SetPeersResponse.LacksEntry
+	3,  // 12: peerlab.supervisor.v1.SupervisorService.Connect:input_type -> peerlab.supervisor.v1.ConnectRequest
+	7,  // 13: peerlab.supervisor.v1.MachineService.Exec:input_type -> peerlab.supervisor.v1.ExecRequest
+	10, // 14: peerlab.supervisor.v1.MachineService.Signal:input_type -> peerlab.supervisor.v1.SignalRequest
+	12, // 15: peerlab.supervisor.v1.MachineService.ReadGauge:input_type -> peerlab.supervisor.v1.ReadGaugeRequest
+	14, // 16: peerlab.supervisor.v1.MachineService.Dial:input_type -> peerlab.supervisor.v1.DialRequest
+	16, // 17: peerlab.supervisor.v1.MachineService.PutFile:input_type -> peerlab.supervisor.v1.PutFileRequest
+	24, // 18: peerlab.supervisor.v1.MachineService.Wipe:input_type -> peerlab.supervisor.v1.WipeRequest
+	26, // 19: peerlab.supervisor.v1.MachineService.SetPeers:input_type -> peerlab.supervisor.v1.SetPeersRequest
+	29, // 20: peerlab.supervisor.v1.MachineService.SetFaults:input_type -> peerlab.supervisor.v1.SetFaultsRequest
+	18, // 21: peerlab.supervisor.v1.MachineService.CountTraffic:input_type -> peerlab.supervisor.v1.CountTrafficRequest
+	20, // 22: peerlab.supervisor.v1.MachineService.SetPlug:input_type -> peerlab.supervisor.v1.SetPlugRequest
+	22, // 23: peerlab.supervisor.v1.MachineService.ResetConnection:input_type -> peerlab.supervisor.v1.ResetConnectionRequest
+	4,  // 24: peerlab.supervisor.v1.SupervisorService.Connect:output_type -> peerlab.supervisor.v1.ConnectResponse
+	9,  // 25: peerlab.supervisor.v1.MachineService.Exec:output_type -> peerlab.supervisor.v1.ExecResponse
+	11, // 26: peerlab.supervisor.v1.MachineService.Signal:output_type -> peerlab.supervisor.v1.SignalResponse
+	13, // 27: peerlab.supervisor.v1.MachineService.ReadGauge:output_type -> peerlab.supervisor.v1.ReadGaugeResponse
+	15, // 28: peerlab.supervisor.v1.MachineService.Dial:output_type -> peerlab.supervisor.v1.DialResponse
+	17, // 29: peerlab.supervisor.v1.MachineService.PutFile:output_type -> peerlab.supervisor.v1.PutFileResponse
+	25, // 30: peerlab.supervisor.v1.MachineService.Wipe:output_type -> peerlab.supervisor.v1.WipeResponse
+	27, // 31: peerlab.supervisor.v1.MachineService.SetPeers:output_type -> peerlab.supervisor.v1.SetPeersResponse
+	30, // 32: peerlab.supervisor.v1.MachineService.SetFaults:output_type -> peerlab.supervisor.v1.SetFaultsResponse
+	19, // 33: peerlab.supervisor.v1.MachineService.CountTraffic:output_type -> peerlab.supervisor.v1.CountTrafficResponse
+	21, // 34: peerlab.supervisor.v1.MachineService.SetPlug:output_type -> peerlab.supervisor.v1.SetPlugResponse
+	23, // 35: peerlab.supervisor.v1.MachineService.ResetConnection:output_type -> peerlab.supervisor.v1.ResetConnectionResponse
+	24, // [24:36] is the sub-list for method output_type
+	12, // [12:24] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_peerlab_supervisor_v1_supervisor_proto_init() }
@@ -2217,7 +2233,7 @@ func file_peerlab_supervisor_v1_supervisor_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_peerlab_supervisor_v1_supervisor_proto_rawDesc), len(file_peerlab_supervisor_v1_supervisor_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   32,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   2,
 		},
