@@ -2,7 +2,6 @@ package record
 
 import (
 	"maps"
-	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -124,14 +123,14 @@ func New(head Run, followers ...func(Change)) *Book {
 func (b *Book) Write(c Change) {
 	if c.Step != nil {
 		s := *c.Step // a copy, because the caller may change the step later
-		if !b.Verbose {
-			s = s.withShortOutputs()
-		}
 		b.reread(&s)
 		c.Step = &s
 	}
-	if b.Mask != nil {
-		maskTexts(reflect.ValueOf(c), false, b.Mask)
+	if b.Mask != nil { // saves an allocation
+		b.mask(c)
+	}
+	if c.Step != nil && !b.Verbose {
+		*c.Step = c.Step.withShortOutputs()
 	}
 	b.mu.Lock()
 	b.run.apply(c)
@@ -153,6 +152,7 @@ func (b *Book) reread(s *Step) {
 		return
 	}
 	if more := b.Reread(b.Run(), s); len(more) > 0 {
+		b.mask(more)
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		b.run.AddReadings(*s, more)

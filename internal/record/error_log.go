@@ -97,8 +97,7 @@ func formatLogLine(e Event) string {
 	return fmt.Sprintf("%s at %s: %s", e.GetNode(), Seconds(e.At), e.GetLogLine().GetText())
 }
 
-// ShortLogged returns Logged with long lines truncated. The record keeps them whole, because a
-// truncated secret would not be masked.
+// ShortLogged returns Logged with long lines truncated. The record keeps them whole.
 func (e Explanation) ShortLogged() []string {
 	const width = 320
 	return phrase.Each(e.Logged, func(line string) string {

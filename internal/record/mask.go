@@ -8,8 +8,16 @@ import (
 // quotingFields are the names of the fields, at any depth of a Change, that can quote what a program
 // has printed. Other fields have names and keywords, on which the readers of a record rely.
 var quotingFields = []string{
-	"Basis", "Causes", "Details", "Difference", "Err", "Error", "Fields", "Full", "Hint", "Lack", "Lines", "Logged",
-	"Message", "Messages", "Note", "Result", "Say", "Signals", "States", "Text", "Timeline", "Why",
+	"Basis", "Blocked", "Causes", "Details", "Difference", "Disk", "Err", "Error", "Fields", "Full", "Hint", "Lack",
+	"Line", "Lines", "Logged", "Message", "Messages", "Note", "Result", "Say", "Signals", "States", "Subject", "Text",
+	"Timeline", "Value", "Why",
+}
+
+// mask applies b.Mask in place to a part of the record.
+func (b *Book) mask(part any) {
+	if b.Mask != nil {
+		maskTexts(reflect.ValueOf(part), false, b.Mask)
+	}
 }
 
 // maskTexts applies mask in place to all quoting fields below v. quotes says whether v is one.

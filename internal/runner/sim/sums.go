@@ -66,7 +66,7 @@ func (s *Simulator) Sums(of *suite.Suite, run *record.Run) (*Sums, error) {
 		return sums, err
 	}
 	// A replay's record has unmasked secrets, so mask them as in the original run.
-	sums.run = run.Checksum(secretMask(&sim.Spec{Program: of.Program, Sources: of.Sources}))
+	sums.run = run.Checksum(of.Program.SecretsToMask(of.Sources).Mask)
 	if len(run.RealFiles) > 0 {
 		system, project := splitRealFiles(run)
 		sums.system = fmt.Sprintf("%.4x", sha256.Sum256(fmt.Append(nil, system)))

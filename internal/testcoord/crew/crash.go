@@ -41,7 +41,7 @@ func (c *Crew) crashKind(p Process) record.FailureKind {
 	if p == nil || !isClosed(p.Done()) {
 		return streamLost
 	}
-	return kindOfCrash(p.Status(), p.Tail(math.MaxInt), c.Names())
+	return kindOfCrash(p.Status(), phrase.Each(p.Tail(math.MaxInt), c.opt.Secrets.MaskForKind), c.Names())
 }
 
 // kindOfCrash returns the kind from the message of a crash, or else from its status.

@@ -274,7 +274,7 @@ func (c *Crew) ReportStart(err error) {
 	}
 	f, isVerdict := errors.AsType[*record.Verdict](err)
 	if !isVerdict { // the machine has failed, so derive the kind from the text of the error
-		f = &record.Verdict{Summary: err.Error(), Kind: Symptom(err.Error(), c.Names())}
+		f = &record.Verdict{Summary: err.Error(), Kind: Symptom(c.opt.Secrets.MaskForKind(err.Error()), c.Names())}
 	}
 	down := c.Select(c.Names(), func(s record.PeerStatus) bool { return s.Wanted && !s.Up })
 	c.reportProblem(*f, c.Now(), down...)

@@ -97,6 +97,7 @@ func slug(words []string) record.FailureKind {
 
 // kind returns the failure kind of a command that failed, or that passed although it should fail.
 func (k *call) kind() record.FailureKind {
+	message, test := k.secrets.MaskForKind(k.done.GetError()), k.secrets.MaskForKind(k.failedTest)
 	switch {
 	case errors.Is(k.err, ErrNotRun):
 		return notRun
@@ -104,14 +105,14 @@ func (k *call) kind() record.FailureKind {
 		return peerDown
 	case k.err != nil:
 		return Timeout
-	case k.done.GetError() == "":
+	case message == "":
 		return didNotFail
 	case k.stack != nil: // it has panicked
-		return withLocation(Symptom(k.done.GetError(), k.peers), topFunction(k.stack))
-	case k.failedTest != "":
-		return slug(plainWord().FindAllString("failed test "+enclosed().ReplaceAllString(k.failedTest, " "), -1))
+		return withLocation(Symptom(message, k.peers), topFunction(k.stack))
+	case test != "":
+		return slug(plainWord().FindAllString("failed test "+enclosed().ReplaceAllString(test, " "), -1))
 	case hangUp().MatchString(k.done.GetError()):
 		return hungUp
 	}
-	return Symptom("error "+k.done.GetError(), k.peers)
+	return Symptom("error "+message, k.peers)
 }

@@ -30,7 +30,7 @@ func (c *Crew) recordPanic(i *instance, m *testcoordv1.Panic) {
 		return
 	}
 	p, stack := i.peer, stackDetails(m.GetStack())
-	kind := withLocation(Symptom("panic: "+m.GetValue(), c.names), topFunction(stack))
+	kind := withLocation(Symptom("panic: "+c.opt.Secrets.MaskForKind(m.GetValue()), c.names), topFunction(stack))
 	// A broken application may panic at every message.
 	if slices.Contains(p.panicKinds, kind) || len(p.panicKinds) == FailuresShown {
 		return

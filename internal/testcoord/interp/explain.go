@@ -136,7 +136,7 @@ func (c *Coordinator) failureLog(run *record.Run, failure record.Explanation) (l
 	for _, e := range run.UnleveledLines(latest, failure.Moment) {
 		switch {
 		case c.suite.Program.Kind == program.Own: // its log has levels, and the rest is console output
-		case c.SearchLogs == nil && len(c.suite.Program.Secrets) > 0: // only a simulation masks them
+		case c.SearchLogs == nil && len(c.suite.Program.Masked) > 0: // only a simulation masks them
 		case slices.Contains(failure.Peers, e.GetNode()):
 			log.Unleveled = append(log.Unleveled, e)
 		case len(faults) > 0 && e.At >= faults[0].From:

@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -17,8 +18,8 @@ import (
 func init() {
 	kinds["secrets"] = &lineKind{
 		header: true, args: 1, example: "secrets ./secrets.json", parse: (*parser).secrets, table: "programs",
-		rows: []docRow{{"secrets FILE", "reads [variables that peerlab never shows](compose.md#secrets) from a JSON object, " +
-			"for `env` and for the arguments of programs"}},
+		rows: []docRow{{"secrets FILE", "reads [secret variables](compose.md#secrets) from a JSON object, " +
+			"for `env` and for the arguments of programs; an inner object `\"mask\"` can list the values to mask"}},
 	}
 }
 
@@ -29,14 +30,17 @@ func (p *parser) secrets(l words.Line) (any, error) {
 	if p.atPrompt() { // in a file that the prompt includes
 		return nil, words.ErrorAt(l.Col(0), "", "secrets are read before the run; put this line in a suite, and start with that file")
 	}
-	values, err := p.readSecrets(l)
+	values, masked, err := p.readSecrets(l)
 	if err != nil {
 		p.stopped = true // otherwise, each use of a secret would be another error
 		return nil, err
 	}
 	s := p.suite.Program
 	if s.Secrets == nil {
-		s.Secrets = map[string]string{}
+		s.Secrets, s.Masked = map[string]string{}, map[string]string{}
+	}
+	for _, name := range slices.Sorted(maps.Keys(masked)) {
+		s.Masked[masked[name]] = cmp.Or(s.Masked[masked[name]], name)
 	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		switch {
@@ -50,15 +54,26 @@ func (p *parser) secrets(l words.Line) (any, error) {
 	return nil, nil
 }
 
-func (p *parser) readSecrets(l words.Line) (values map[string]string, err error) {
+// readSecrets returns the variables of a file, and the values to mask. Those are the same, unless the
+// file has an object "mask", for example with only the password of a URL.
+func (p *parser) readSecrets(l words.Line) (values, masked map[string]string, err error) {
 	var text []byte
 	if err := p.readOther(l, p.relativeToFile(l.Words[1].Text), func(src []byte) { text = src }); err != nil {
-		return nil, err
+		return nil, nil, err
+	}
+	var fields map[string]json.RawMessage
+	hasMask := json.Unmarshal(text, &fields) == nil && json.Unmarshal(fields["mask"], &masked) == nil && masked != nil
+	if hasMask {
+		delete(fields, "mask")
+		text, _ = json.Marshal(fields) // they were valid before
 	}
 	if json.Unmarshal(text, &values) != nil {
-		return nil, words.ErrorAt(l.Col(1), "", `invalid file of secrets; write a JSON object of strings, such as {"token": "abc"}`)
+		return nil, nil, words.ErrorAt(l.Col(1), "", `invalid file of secrets; write a JSON object of strings, such as {"token": "abc"}`)
 	}
-	return values, nil
+	if !hasMask {
+		masked = values
+	}
+	return values, masked, nil
 }
 
 func (p *parser) isSecret(name string) bool {

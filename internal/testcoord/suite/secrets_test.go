@@ -41,3 +41,20 @@ func TestErrorsShowNoSecrets(t *testing.T) {
 		}
 	}
 }
+
+func TestMaskedValues(t *testing.T) {
+	t.Parallel()
+	for file, want := range map[string]string{
+		`{"url": "a:b", "mask": "c"}`:           "map[a:b:url c:mask]",
+		`{"url": "a:b", "mask": {"PORT": "b"}}`: "map[b:PORT]",
+		`{"url": "a:b", "mask": {}}`:            "map[]",
+	} {
+		s, err := parseWithSecrets(file, "env URL = $url")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprint(s.Program.Masked); got != want {
+			t.Errorf("%s: got %s, want %s", file, got, want)
+		}
+	}
+}
