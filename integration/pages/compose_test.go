@@ -132,3 +132,49 @@ func TestComposeChecksPorts(t *testing.T) {
 		}
 	}
 }
+
+// mergedProject has literals that Compose merges, and secrets inside a URL and in files. Its program
+// exits with a message that has all of them.
+const mergedProject = `
+include: [sub/included.yaml]
+services:
+  base: {image: ./image.tar, profiles: ["off"], environment: {HOST: database}}
+  app:
+    extends: base
+    profiles: !reset []
+    environment: {URL: "db://app:${WORDS}@db", LONG: "${LONG}"}
+    entrypoint: [sh, -c, 'until [ -e stop ]; do sleep 1; done; u=$${URL#*app:}; echo $$HOST $$LEVEL $${u%@*} $$URL $$(cat /run/secrets/* /conf); exit 1']
+    secrets: [a, b]
+    configs: [conf]
+secrets: {a: {file: a.env}, b: {environment: TEXT}}
+configs: {conf: {environment: WORDS}}
+`
+
+func TestComposeTakesSecretsByVariable(t *testing.T) {
+	t.Parallel()
+	r := composeReader(t, "sh", "sleep", "cat")
+	r.file("compose.yaml", mergedProject)
+	r.file("more.yaml", "services: {app: {environment: {LEVEL: warning}}}")
+	r.file("sub/included.yaml", "services: {other: {image: ./image.tar, command: sleep 9999, environment: [BARE, ROLE=consumer]}}")
+	r.file("sub/.env", "BARE=marked-bare")
+	r.file(".env", "WORDS=marked-words\nTEXT='marked$one\nmarked two\n'\nLONG='marked\""+strings.Repeat("x", 300)+"'")
+	r.file("a.env", "marked-file\n")
+	const header = "include shop.system.lab\ncommand sh code = sh -c $code $app_LEVEL\ncommand long = sh -c 'echo $LONG'\n" +
+		"command size text = sh -c 'echo ${#0}' $text\n"
+	r.file("crash.lab", header+"app sh '>stop'\nlab sleep 5s\n")
+	r.file("error.lab", header+"app sh 'echo $0 $(cat /conf) denied; exit 1'\n")
+	r.file("assign.lab", header+"x = app long\napp size $x\nexpect app output = 307\napp long\nexpect app output = other\n")
+	r.file("mix.lab", header+"workload mix at app recovery 1s for 2s\nx = long\nsize $x\nexpect long output = other\nend\n")
+	for _, step := range []struct{ command, want string }{
+		{"peerlab new --compose compose.yaml --compose more.yaml shop && cat shop.system.lab", "ROLE = consumer"},
+		{"peerlab run --fast --report out crash.lab", "database warning $WORDS db://app:$WORDS@db $a $TEXT $WORDS"},
+		{"peerlab run --fast --report out error.lab; grep failure_kind out/run.json", "warning-denied"},
+		{"peerlab run --fast -v --report out assign.lab", `x = "$LONG…"`},
+		{"peerlab run --fast --report out mix.lab", `→ 307`},
+	} {
+		out, _ := r.command(r.adapt(step.command) + "; grep -rhoE 'marked(.(words|file|one|two)|.{1,8}xxx)' out").CombinedOutput()
+		if !bytes.Contains(out, []byte(step.want)) || bytes.Contains(out, []byte("marked")) {
+			t.Errorf("$ %s\n%s\nwant %q, and no secret", step.command, out, step.want)
+		}
+	}
+}

@@ -1,7 +1,6 @@
 package compose
 
 import (
-	"encoding/json"
 	"fmt"
 	"io/fs"
 	"strings"
@@ -18,6 +17,8 @@ type converter struct {
 	blocks  strings.Builder
 	gaps    []string               // the reasons of the "unsupported" lines
 	secrets map[string]string      // by the name of the variable; no value is empty
+	params  map[string]string      // the same for literals
+	masked  map[string]string      // the values that a run masks, by the name that it shows
 	private map[string]privateFile // the contents of the private directory
 	hosts   map[string]*service    // the owner of each host name, in lower case
 
@@ -35,6 +36,7 @@ type privateFile struct {
 func convert(p *project, suiteName string) *converter {
 	c := &converter{
 		project: p, suiteName: suiteName,
+		params: map[string]string{}, masked: map[string]string{},
 		secrets: map[string]string{}, private: map[string]privateFile{}, hosts: map[string]*service{},
 	}
 	if off := phrase.Without(sortedKeys(p.written.Services), sortedKeys(p.Services)); len(off) > 0 {
@@ -45,10 +47,7 @@ func convert(p *project, suiteName string) *converter {
 	for _, s := range p.services() {
 		(&block{c, s}).convert()
 	}
-	if len(c.secrets) > 0 {
-		text, _ := json.MarshalIndent(c.secrets, "", "  ") // cannot fail for strings
-		c.private[secretsFile] = privateFile{0o600, append(text, '\n')}
-	}
+	c.addSecretsFile()
 	return c
 }
 
@@ -69,8 +68,8 @@ func (b *block) convert() {
 	b.program()
 	b.environment()
 	b.volumes()
-	b.files("secret", b.service.Secrets, b.Secrets, "/run/secrets")
-	b.files("config", b.service.Configs, b.Configs, "/")
+	b.files("secret", b.service.Secrets, b.Secrets, b.written.Secrets, "/run/secrets")
+	b.files("config", b.service.Configs, b.Configs, b.written.Configs, "/")
 	b.dependencies()
 	b.lifetime()
 	b.health()

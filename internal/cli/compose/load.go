@@ -48,6 +48,8 @@ func load(ctx context.Context, files []string) (*project, error) {
 	if err != nil || p.written.decode(written, source) != nil {
 		p.notes = append(p.notes, "Compose cannot print this file without its variables, so all values are treated as secrets")
 	}
+	p.written.mentioned = readMentioned(files)
+	p.loadVariables(ctx, slices.Concat(program, flags))
 	p.noteOverride(files)
 	p.dir, err = filepath.Abs(filepath.Dir(files[0]))
 	return p, err

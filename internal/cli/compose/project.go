@@ -21,9 +21,10 @@ type project struct {
 		Options  object `json:"driver_opts"`
 	}
 
-	dir     string // absolute
-	written writtenProject
-	notes   []string // for the user
+	dir       string // absolute
+	written   writtenProject
+	variables map[string]string // those that are set, and that the files use
+	notes     []string          // for the user
 }
 
 type service struct {
@@ -85,7 +86,7 @@ type volume struct {
 
 // fileSource defines a secret or a config, and fileUse gives it to a service.
 type (
-	fileSource struct{ File, Content string }
+	fileSource struct{ File, Content, Environment string }
 	fileUse    struct {
 		Source, Target, UID, GID string
 		Mode                     any

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -12,9 +13,12 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// The value of a variable or an argument is public only if the Compose file itself spells it out
-// in that place. All others are secrets, whatever their names are. So a mistake in this file tends
-// to hide a public value, and not to show a secret.
+// An argument or a value in the environment is public only if a Compose file spells it out in that
+// place. Any other goes into the private directory, and its line gets a variable. So a mistake in
+// this file tends to hide a public value, and not to show a secret.
+//
+// Users' suites rely on the names of these variables, which are numbered. So each value that is not
+// an obvious literal takes a name, and that name is a param if the value is a literal after all.
 
 // secretsFile is in the private directory.
 const secretsFile = "secrets.json"
@@ -25,8 +29,9 @@ const maxWord = 4 << 10
 // writtenProject is the project before Compose has filled in variables and env_file. With the zero
 // value, everything is a secret.
 type writtenProject struct {
-	Services map[string]object
-	source   string // the text of the files that the user has named
+	Services, Secrets, Configs map[string]object
+	source                     string // the text of the files that the user has named
+	mentioned                  string // the same, with the files that they include or extend
 }
 
 func (w *writtenProject) decode(text, source []byte) error {
@@ -41,18 +46,25 @@ func (w *writtenProject) setting(s *service, path ...string) any {
 	return field(w.Services[s.name], path...)
 }
 
-// variable returns what the file says about a variable in the environment of a service, or nil.
-func (w *writtenProject) variable(s *service, name string) any {
+// variable returns what the files say about a variable in the environment of a service, or nil.
+// isMerged is set if the named files do not have it in that form, as after an override.
+func (w *writtenProject) variable(s *service, name string) (setting any, isMerged bool) {
 	list, _ := w.setting(s, "environment").([]any)
 	for _, item := range list {
 		entry := fmt.Sprint(item)
-		// In an included file, Compose completes a bare NAME from .env even with --no-interpolate.
-		// So trust only the entries that the source has too.
-		if value, ok := strings.CutPrefix(entry, name+"="); ok && strings.Contains(w.source, entry) {
-			return value
+		if value, ok := strings.CutPrefix(entry, name+"="); ok && !w.mayBeCompleted(name, value) {
+			return value, !strings.Contains(w.source, entry)
 		}
 	}
-	return w.setting(s, "environment", name)
+	return w.setting(s, "environment", name), false
+}
+
+// mayBeCompleted reports whether an entry may be a bare NAME in an included file. Compose completes
+// that from .env even with --no-interpolate.
+func (w *writtenProject) mayBeCompleted(name, value string) bool {
+	text := bareWords(w.source + "\n" + w.mentioned)
+	has := func(entry string) bool { return strings.Contains(text, strings.TrimSpace(bareWords(entry))) }
+	return regexp.MustCompile(`\binclude *:`).MatchString(text) && !has(name+"="+value) && !has(name+": "+value)
 }
 
 // No argument can have a NUL, so these marks match none.
@@ -81,35 +93,69 @@ func literalText(setting any) (text string, isConstant bool) {
 
 // envValue returns the word for the value of a variable in the environment.
 func (b *block) envValue(name, value string) string {
-	literal, _ := literalText(b.written.variable(b.service, name))
-	return b.word(value, value == literal, name)
+	setting, isMerged := b.written.variable(b.service, name)
+	literal, _ := literalText(setting)
+	if value != literal {
+		b.maskVariables(name, value, setting)
+	}
+	return b.word(name, value, value == literal, !isMerged)
 }
 
 // arguments returns the words for a command, which the service has at a path of keys.
 func (b *block) arguments(args []string, path ...string) []string {
-	literal, isConstant := literalText(b.written.setting(b.service, path...))
+	setting := b.written.setting(b.service, path...)
+	literal, isConstant := literalText(setting)
 	resolved := strings.Join(args, " ")
 	return phrase.Each(args, func(arg string) string {
 		// Count, because a password can equal another argument, such as the user's name.
-		isPublic := isConstant || strings.Count(resolved, arg) <= strings.Count(literal, arg)
-		return b.word(arg, isPublic, path[0])
+		isObvious := isConstant || strings.Count(resolved, arg) <= strings.Count(literal, arg)
+		count := func(text string) int { return strings.Count(bareWords(text), bareWords(arg)) }
+		isLiteral := isObvious || count(resolved) <= count(literal)
+		if !isLiteral {
+			b.maskVariables(path[0], arg, setting)
+		}
+		return b.word(path[0], arg, isLiteral, isObvious)
 	})
 }
 
-// word returns a public value with quotes, or else the variable of a new secret, which it names after
-// the service and the label. A value that no line can hold also becomes a secret.
-func (b *block) word(value string, isPublic bool, label string) string {
+// word returns an obvious literal with quotes, or else a variable named after the service and the
+// label. A literal that no line can hold is private too, but is not masked.
+func (b *block) word(label, value string, isLiteral, isObvious bool) string {
 	isUnquotable := func(r rune) bool { return unicode.IsControl(r) && r != '\n' && r != '\t' }
-	if value == "" || isPublic && len(value) <= maxWord && !strings.ContainsFunc(value, isUnquotable) {
+	isPublic := isLiteral && len(value) <= maxWord && !strings.ContainsFunc(value, isUnquotable)
+	if value == "" || isPublic && isObvious {
 		return quote(value)
 	}
-	first := regexp.MustCompile(`\W`).ReplaceAllString(b.service.peers[0]+"_"+label, "_")
+	name := freeName(b.service.peers[0]+"_"+label, b.secrets, b.params)
+	if isPublic {
+		b.params[name] = value
+	} else {
+		b.secrets[name] = value
+	}
+	return "$" + name
+}
+
+// freeName returns a name for a variable, with a number if it is taken.
+func freeName(wanted string, taken ...map[string]string) string {
+	first := regexp.MustCompile(`\W`).ReplaceAllString(wanted, "_")
 	name := first
-	for n := 2; b.secrets[name] != ""; n++ {
+	for n := 2; slices.ContainsFunc(taken, func(m map[string]string) bool { return m[name] != "" }); n++ {
 		name = fmt.Sprintf("%s_%d", first, n)
 	}
-	b.secrets[name] = value
-	return "$" + name
+	return name
+}
+
+// addSecretsFile adds the file for the "secrets" line, if it is needed.
+func (c *converter) addSecretsFile() {
+	if len(c.secrets)+len(c.masked) == 0 {
+		return
+	}
+	file := object{"mask": c.masked}
+	for name, value := range c.secrets {
+		file[name] = value
+	}
+	text, _ := json.MarshalIndent(file, "", "  ") // cannot fail for strings
+	c.private[secretsFile] = privateFile{0o600, append(text, '\n')}
 }
 
 // noteShown tells the user if a name or a path comes from a variable. These cannot be secrets,

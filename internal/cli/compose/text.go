@@ -19,8 +19,11 @@ func (c *converter) systemText() []byte {
 	var text bytes.Buffer
 	fmt.Fprintf(&text, "%s, which overwrites it. Put your own lines into %s.lab.\n", generatedMark, c.suiteName)
 	text.WriteString("needs   images\n")
-	if len(c.secrets) > 0 {
+	if _, ok := c.private[secretsFile]; ok {
 		fmt.Fprintf(&text, "secrets %s # not in git; \"peerlab new --compose\" writes it\n", c.privatePath(secretsFile))
+	}
+	for _, name := range sortedKeys(c.params) {
+		fmt.Fprintf(&text, "param   %s = %s\n", name, quote(c.params[name]))
 	}
 	var peers []string
 	for _, s := range c.services() {
