@@ -22,6 +22,8 @@ type converter struct {
 	private map[string]privateFile // the contents of the private directory
 	hosts   map[string]*service    // the owner of each host name, in lower case
 
+	sharedPaths []string // the paths of the project that peers share and can change
+
 	// checked are the peers with a health check, and unchecked those without. Jobs are in neither.
 	checked, unchecked []string
 	healthTimeout      time.Duration // the longest of all services

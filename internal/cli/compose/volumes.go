@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -58,12 +57,12 @@ func (b *block) volumeLine(target string, options ...string) {
 
 // volume handles a named or anonymous volume.
 func (b *block) volume(v volume) {
-	defined, others := b.Volumes[v.Source], b.sharing(v)
+	defined := b.Volumes[v.Source]
 	switch {
-	case len(others) > 0:
-		b.reject("sharing the writable volume at %s with %s", v.Target, phrase.List(others))
 	case len(defined.Options) > 0 || cmp.Or(defined.Driver, "local") != "local" || v.Volume.Subpath != "":
 		b.reject("the driver or the options of the volume at %s", v.Target)
+	case b.isShared(v):
+		b.share(v.Source, v)
 	case v.Volume.NoCopy:
 		b.mountEmpty(v.Target)
 	default:
@@ -84,21 +83,17 @@ func (b *block) bind(v volume) {
 	info, err := os.Stat(v.Source)
 	isSpecial := err == nil && !info.IsDir() && !info.Mode().IsRegular()
 	inProject := filepath.IsLocal(source) || strings.HasPrefix(literal, "..") && path.Clean(literal) == source
-	others := b.sharing(v)
 	switch {
 	case !inProject || isSpecial:
 		b.reject("the mount at %s, which is no file or directory of the project", v.Target)
-	case len(others) > 0 && !hasContent(v.Source):
-		b.reject("sharing the writable directory at %s with %s", v.Target, phrase.List(others))
+	case b.isShared(v):
+		b.share(source, v)
 	case errors.Is(err, fs.ErrNotExist):
 		b.mountEmpty(v.Target)
 		b.note("%s is an empty directory, because its source does not exist", v.Target)
 	default:
 		b.line("mount", quote(source), quote(v.Target))
 		b.noteShown("the source of "+v.Target, path.Clean(source), written)
-		if len(others) > 0 {
-			b.note("%s is a private copy, and shares no writes with %s", v.Target, phrase.List(others))
-		}
 	}
 }
 
@@ -130,30 +125,7 @@ func (p *project) relative(file string) string {
 	return filepath.ToSlash(relative)
 }
 
-// sharing returns the other peers that have a volume or a part of it, if either side can write.
-func (b *block) sharing(v volume) (peers []string) {
-	shares := func(o volume) bool {
-		overlaps := v.Source != "" && o.Source != "" && (contains(v.Source, o.Source) || contains(o.Source, v.Source))
-		return overlaps && (!v.ReadOnly || !o.ReadOnly)
-	}
-	for _, s := range b.services() {
-		if slices.ContainsFunc(s.Volumes, shares) {
-			peers = append(peers, s.peers...)
-		}
-	}
-	return phrase.Without(peers, b.service.peers[:1])
-}
-
 // contains reports whether a path is dir, or is inside it.
 func contains(dir, file string) bool {
 	return strings.HasPrefix(filepath.ToSlash(file)+"/", path.Clean(filepath.ToSlash(dir))+"/")
-}
-
-// hasContent reports whether a path is a file, or a directory with more than files such as .gitkeep.
-// Services can share any other directory only to exchange data.
-func hasContent(file string) bool {
-	info, err := os.Stat(file)
-	entries, _ := os.ReadDir(file) // none for a file
-	isVisible := func(e fs.DirEntry) bool { return !strings.HasPrefix(e.Name(), ".") }
-	return err == nil && !info.IsDir() || slices.ContainsFunc(entries, isVisible)
 }

@@ -73,6 +73,9 @@ func (c *converter) write(out io.Writer, base string) error {
 		verb = "wrote"
 	}
 	fmt.Fprintf(out, "%s %s\n", verb, suite)
+	if len(c.sharedPaths) > 0 {
+		fmt.Fprintf(out, "shared between peers, without disk faults: %s\n", oneLine(phrase.List(c.sharedPaths)))
+	}
 	for _, note := range c.notes {
 		fmt.Fprintf(out, "note: %s\n", note)
 	}

@@ -57,10 +57,14 @@ func (c *containers) Open(ctx context.Context, p lab.Plan, ended func(name, why 
 	if err := c.fillSharedVolume(ctx, secrets); err != nil {
 		return err
 	}
+	shares, err := c.createShares(ctx)
+	if err != nil {
+		return err
+	}
 	starting, startCtx := errgroup.WithContext(ctx)
 	starting.SetLimit(maxConcurrentStarts)
 	for i, peer := range c.job.Suite.Peers {
-		starting.Go(func() error { return c.start(startCtx, i, peer, args) })
+		starting.Go(func() error { return c.start(startCtx, i, peer, shares[peer], args) })
 	}
 	if err := starting.Wait(); err != nil {
 		return err
@@ -109,9 +113,9 @@ func (c *containers) fillSharedVolume(ctx context.Context, secrets map[string][]
 }
 
 // start starts the container of the peer with an index.
-func (c *containers) start(ctx context.Context, index int, peer string, args []string) error {
+func (c *containers) start(ctx context.Context, index int, peer string, shareFlags, args []string) error {
 	program := c.job.Suite.Program.Of(peer)
-	flags := mountFlags(c.job.Suite, peer)
+	flags := append(mountFlags(c.job.Suite, peer), shareFlags...)
 	for _, alias := range program.Aliases {
 		flags = append(flags, "--network-alias", alias)
 	}

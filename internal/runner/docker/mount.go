@@ -21,8 +21,9 @@ import (
 // mountFlags returns the flags for "docker create" that give a peer its volumes.
 func mountFlags(of *suite.Suite, peer string) (flags []string) {
 	for _, m := range of.Program.Of(peer).Mounts {
-		volume := `type=volume,"dst=` + strings.ReplaceAll(m.Target, `"`, `""`) + `"` // a line of CSV
+		volume := "type=volume," + csvField("dst="+m.Target)
 		switch entries := mountEntries(of, peer, m); {
+		case m.Share != nil: // see createShares
 		case len(entries) == 0:
 			flags = append(flags, "--mount", volume)
 		case entries[0].Mode.IsDir():
@@ -32,40 +33,52 @@ func mountFlags(of *suite.Suite, peer string) (flags []string) {
 	return flags
 }
 
+// csvField quotes a part of the flag --mount, whose value is a line of CSV.
+func csvField(text string) string { return `"` + strings.ReplaceAll(text, `"`, `""`) + `"` }
+
 // mountEntries returns what must be copied for a mount or a volume.
 func mountEntries(of *suite.Suite, peer string, m lab.Mount) []suite.Entry {
 	if m.Empty {
-		return []suite.Entry{{Name: m.Target, Mode: os.ModeDir}}
+		return []suite.Entry{{Name: m.Target, Mode: os.ModeDir | os.FileMode(m.Mode)}}
 	}
 	return of.MountedAt(peer, m.Target)
 }
 
 // copyMounts streams the files of some mounts into the container of a peer.
 func (c *containers) copyMounts(ctx context.Context, peer string, mounts []lab.Mount) error {
+	var entries []suite.Entry
+	for _, m := range mounts {
+		if !isFileInShare(c.job.Suite, peer, m) {
+			entries = append(entries, mountEntries(c.job.Suite, peer, m)...)
+		}
+	}
+	return c.copyEntries(ctx, c.nameOf(peer), entries)
+}
+
+func (c *containers) copyEntries(ctx context.Context, container string, entries []suite.Entry) error {
 	r, w := io.Pipe()
 	copied := make(chan error)
 	go func() {
-		err := c.engine.mutate(ctx, r, "container", "cp", "-", c.nameOf(peer)+":/")
+		err := c.engine.mutate(ctx, r, "container", "cp", "-", container+":/")
 		_ = r.CloseWithError(err) // never fails
 		copied <- err
 	}()
-	err := writeMounts(tar.NewWriter(w), c.job.Suite, peer, mounts)
+	err := writeEntries(tar.NewWriter(w), entries)
 	_ = w.Close() // never fails
 	return cmp.Or(err, <-copied)
 }
 
-func writeMounts(w *tar.Writer, of *suite.Suite, peer string, mounts []lab.Mount) error {
-	for _, m := range mounts {
-		for _, e := range mountEntries(of, peer, m) {
-			if err := writeEntry(w, e, cmp.Or(int64(m.Mode), int64(e.Mode.Perm()))); err != nil {
-				return fmt.Errorf("mount %s: %w", e.Name, err)
-			}
+func writeEntries(w *tar.Writer, entries []suite.Entry) error {
+	for _, e := range entries {
+		if err := writeEntry(w, e); err != nil {
+			return fmt.Errorf("mount %s: %w", e.Name, err)
 		}
 	}
 	return w.Close()
 }
 
-func writeEntry(w *tar.Writer, e suite.Entry, mode int64) error {
+func writeEntry(w *tar.Writer, e suite.Entry) error {
+	mode := int64(e.Mode & 0o7777) // an empty volume has all of Linux's bits
 	header := &tar.Header{Name: strings.TrimPrefix(e.Name, "/"), Mode: mode, ModTime: time.Now().Truncate(time.Second)}
 	switch {
 	case e.Mode.IsDir():

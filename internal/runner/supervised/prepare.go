@@ -14,6 +14,7 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
@@ -114,7 +115,7 @@ func (m *machine) image() *supervisorv1.Image {
 	}
 	var mounts, volumes []string
 	for _, mount := range program.Mounts {
-		if mount.IsVolume {
+		if mount.IsVolume || mount.Share != nil && !m.owns(mount.Share) {
 			volumes = append(volumes, mount.Target)
 		} else {
 			mounts = append(mounts, mount.Target)
@@ -125,6 +126,19 @@ func (m *machine) image() *supervisorv1.Image {
 		StopSignal: cmp.Or(program.StopSignal, image.StopSignal),
 		Mounts:     mounts, Volumes: volumes, LocalNames: m.all.job.Suite.LocalNames(m.name),
 	}
+}
+
+// owns reports whether the peer's user must get the files of a share.
+func (m *machine) owns(share *program.Share) bool {
+	of := m.all.job.Suite
+	userOf := func(peer string) string {
+		own := of.Program.Of(peer)
+		name, _, _ := strings.Cut(cmp.Or(own.User, m.all.images[own.Image].User, "0"), ":")
+		return name
+	}
+	isRoot := func(peer string) bool { return userOf(peer) == "0" || userOf(peer) == "root" }
+	owner := program.OwnerOf(of.Program.UsesOf(share.Volume, of.Peers), isRoot)
+	return owner != "" && userOf(owner) == userOf(m.name) && !share.ReadOnly
 }
 
 // lacks returns an error for a kind of fault that the kernel of a machine cannot make. It wraps

@@ -13,9 +13,9 @@ import (
 )
 
 // disk returns a new disk for the machine of a peer, or for that of the coordinator.
-func (l *simulatedLab) disk(name string) *machine.Disk {
+func (l *simulatedLab) disk(w *machine.World, name string) *machine.Disk {
 	if i, ok := l.imageOf(name); ok {
-		return l.imageDisk(name, i)
+		return l.imageDisk(w, name, i)
 	}
 	d := machine.NewDisk(l.epoch)
 	d.MakeDir(sim.DataDir)

@@ -138,12 +138,15 @@ func (i *imageSettings) chown(path string) error {
 	return os.Lchown(path, i.ID, i.Group)
 }
 
-// chownAll is like chown, but includes all that a directory has, except for some directories.
+// chownAll is like chown, but includes all that a directory has, except for some paths.
 func (i *imageSettings) chownAll(root string, except []string) error {
-	return filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
-		if slices.Contains(except, path) {
+	return filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil || !slices.Contains(except, path):
+			return cmp.Or(err, i.chown(path))
+		case entry.IsDir():
 			return fs.SkipDir
 		}
-		return cmp.Or(err, i.chown(path))
+		return nil
 	})
 }

@@ -121,6 +121,9 @@ func (p *parser) addMount(l words.Line, m program.Mount) error {
 
 // listMount lists the source of a mount, without what other mounts hide. All mounts must be known.
 func (p *parser) listMount(l words.Line, m program.Mount) error {
+	if m.Share != nil {
+		return p.listShare(l, m)
+	}
 	var listed *ProjectPath
 	for _, peer := range p.scope.peers {
 		var hidden []string

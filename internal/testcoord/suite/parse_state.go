@@ -3,6 +3,7 @@ package suite
 import (
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
@@ -80,4 +81,6 @@ type deferredChecks struct {
 	endChecks        []func() // the checks that atEnd has queued
 	kindCheckQueued  bool     // whether the check of the peers' programs is queued; it runs once
 	finished         bool     // whether Parse has returned
+
+	shares []program.Mount // the "share" lines, which get their volumes at the end
 }
