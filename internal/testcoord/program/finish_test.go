@@ -7,7 +7,7 @@ import (
 
 func TestMayFinish(t *testing.T) {
 	t.Parallel()
-	images := map[string]Image{"server": {Ports: []int{80}}, "checked": {Health: line("check")}}
+	images := map[string]Image{"server": {Expose: []string{"80"}}, "checked": {Health: line("check")}}
 	for name, tt := range map[string]struct {
 		spec         Spec
 		served, want bool

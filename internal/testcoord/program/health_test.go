@@ -43,8 +43,8 @@ func container(image Image, own Spec) *baseProgram {
 
 func TestWhenAContainerIsReady(t *testing.T) {
 	t.Parallel()
-	web := Image{Ports: []int{80, 443}}
-	checked := Image{Ports: web.Ports, Health: line("check"), HealthTiming: HealthTiming{Interval: 10 * time.Second}}
+	web := Image{Expose: []string{"80/tcp", "443/tcp"}}
+	checked := Image{Expose: web.Expose, Health: line("check"), HealthTiming: HealthTiming{Interval: 10 * time.Second}}
 	for name, tt := range map[string]struct {
 		image Image
 		own   Spec
@@ -75,7 +75,7 @@ func TestWhenAContainerIsReady(t *testing.T) {
 func TestOpenPortsMustBeOpenAtTheEnd(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		p, ctx := container(Image{Ports: []int{80, 81, 82}}, Spec{}), t.Context()
+		p, ctx := container(Image{Expose: []string{"80-82"}}, Spec{}), t.Context()
 		both := newListener(func(port string) bool { return port != "82" })
 		p.NotePorts(ctx, "db", both)
 		one := newListener(func(port string) bool { return port == "80" })

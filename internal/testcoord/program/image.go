@@ -8,8 +8,8 @@ type Image struct {
 	// Health is the command of HEALTHCHECK.
 	Health       []string
 	HealthTiming HealthTiming
-	// Ports are the TCP ports of EXPOSE.
-	Ports []int
+	// Expose has the entries of EXPOSE, such as 80/tcp.
+	Expose []string
 	// User and StopSignal are as in a Dockerfile. If the runner cannot read the image's user,
 	// UserFile names a file in which peerlab's supervisor process in the container finds it.
 	User, UserFile, StopSignal string

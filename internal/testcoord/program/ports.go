@@ -49,7 +49,7 @@ func (s *Spec) applyPorts(i Image) {
 	if s.UpWithin == 0 || len(s.Ready) > 0 || !s.HasImage() || s.Client {
 		return
 	}
-	p := Probe{whenUp: true, ports: i.Ports, Within: s.UpWithin, Every: portInterval}
+	p := Probe{whenUp: true, ports: TCPPorts(i.Expose...), Within: s.UpWithin, Every: portInterval}
 	if len(s.Expose) > 0 {
 		p.ports = TCPPorts(s.Expose...)
 	}
