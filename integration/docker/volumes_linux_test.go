@@ -29,7 +29,7 @@ end
 app     sh 'cd /app; test -L relative; echo * modules/* declared/* /scratch/* $(cat relative absolute)'
 expect  app output = "absolute declared fresh main modules relative modules/lib declared/lib /scratch/key local shipped"
 app     sh 'echo $(stat -c %u:%a /app/modules /app/fresh /var/state /scratch /declared; stat -c %u /app/main)'
-expect  app output = "7:777 0:755 0:755 0:1777 0:755 1000"
+expect  app output = "7:777 0:755 0:755 0:1777 999:700 1000"
 app     sh 'echo >/app/modules/new'
 lab     restart app
 app     sh 'test -e /app/modules/new'
@@ -42,8 +42,8 @@ func (e *engine) volumes(t *testing.T) {
 	dir := t.TempDir()
 	testimage.Write(t, dir+"/app.tar", testimage.Contents{
 		Programs: []string{"sh", "sleep", "cat", "stat"}, Cmd: []string{"sleep", "1000"}, Volumes: []string{"/declared", "/app/declared"},
-		Texts:   map[string]string{"/app/old": "", "/app/modules/lib": "", "/app/declared/lib": "", "/scratch/old": "", "/note": "shipped\n"},
-		Entries: []tar.Header{{Name: "app/modules/", Mode: 0o777, Uid: 7}},
+		Texts:   map[string]string{"/app/old": "", "/scratch/old": "", "/note": "shipped\n"},
+		Entries: []tar.Header{{Name: "app/modules/", Mode: 0o777, Uid: 7}, {Name: "app/modules/lib", Mode: 0o644}, {Name: "app/declared/lib"}},
 	})
 	testfile.Write(t, dir+"/src/main", "local\n")
 	testfile.Write(t, dir+"/src/modules/hidden", "")
