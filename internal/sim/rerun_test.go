@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/program"
 )
 
 // runScript does what the parameter "slots" or "processes" says. A digit is a step at that time, and
@@ -43,12 +44,30 @@ func stepAt(digit rune) record.Change {
 	return record.Change{Step: &record.Step{Status: record.Passed, Start: time.Duration(digit - '0')}}
 }
 
+func scriptWorker() (*exec.Cmd, error) {
+	path, err := os.Executable()
+	return exec.Command(path, workerMode), err
+}
+
+func TestAbortShowsNoSecret(t *testing.T) {
+	t.Parallel()
+	pool := NewPool(scriptWorker)
+	defer pool.Close()
+	const secret = "processes" // the worker panics with this text
+	spec := &Spec{
+		Engine: NativeMachines, Processes: true, Params: map[string]string{"processes": "!"},
+		Program: &program.Spec{Masked: map[string]string{secret: "KEY"}},
+	}
+	_, _, err := pool.Run(t.Context(), spec, record.New(record.Run{}))
+	abort, ok := errors.AsType[*AbortError](err)
+	if !ok || abort.Why != "panic: $KEY" || strings.Contains(fmt.Sprint(abort, abort.Kind(nil)), secret) {
+		t.Errorf("got %v, want an abort without the secret in its text or its kind", err)
+	}
+}
+
 func TestAbortIsRepeatedWithProcesses(t *testing.T) {
 	t.Parallel()
-	pool := NewPool(func() (*exec.Cmd, error) {
-		path, err := os.Executable()
-		return exec.Command(path, workerMode), err
-	})
+	pool := NewPool(scriptWorker)
 	defer pool.Close()
 	for _, tt := range []struct{ slots, processes, want string }{
 		{"12", "!", "12"},

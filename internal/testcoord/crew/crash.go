@@ -41,7 +41,12 @@ func (c *Crew) crashKind(p Process) record.FailureKind {
 	if p == nil || !isClosed(p.Done()) {
 		return streamLost
 	}
-	return kindOfCrash(p.Status(), phrase.Each(p.Tail(math.MaxInt), c.opt.Secrets.MaskForKind), c.Names())
+	return kindOfCrash(p.Status(), c.outputForKind(p), c.Names())
+}
+
+// outputForKind returns the last lines of a process, without secrets.
+func (c *Crew) outputForKind(p Process) []string {
+	return phrase.Each(p.Tail(math.MaxInt), c.opt.Secrets.MaskForKind)
 }
 
 // kindOfCrash returns the kind from the message of a crash, or else from its status.

@@ -85,7 +85,7 @@ func (c *Crew) panicOf(i *instance) record.FailureKind {
 	if !mayHaveReported(i.exitStatus()) { // it has not failed, or had no time to print a panic
 		return ""
 	}
-	return GoPanic(i.process.Tail(math.MaxInt), c.Names())
+	return GoPanic(c.outputForKind(i.process), c.Names())
 }
 
 // killedError is returned for a program that had to be killed, because it did not end after SIGTERM.

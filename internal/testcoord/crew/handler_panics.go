@@ -96,7 +96,7 @@ func (c *Crew) recordHandlerPanic(p *peer, e *eventv1.Event) {
 			break
 		}
 	}
-	kind := GoPanic(append([]string{"panic: " + value}, stack...), c.names)
+	kind := GoPanic(append([]string{"panic: " + c.opt.Secrets.MaskForKind(value)}, stack...), c.names)
 	if slices.Contains(p.handlerPanicKinds, kind) || len(p.handlerPanicKinds) == FailuresShown {
 		return
 	}

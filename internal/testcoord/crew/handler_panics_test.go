@@ -64,6 +64,19 @@ func TestHandlerPanicFailsTheRun(t *testing.T) {
 	}
 }
 
+func TestKindOfAHandlerPanicHasNoSecret(t *testing.T) {
+	t.Parallel()
+	c, log := logging(0)
+	c.opt.Secrets = record.NewSecrets(map[string]string{"open-sesame": "KEY"}, nil)
+	c.ForbidHandlerPanics(true)
+	log(strings.Replace(panicEntry, "index", "index open-sesame", 1))
+	c.ReportDeaths()
+	const want = "panic-index-out-of-range-in-db-conn-copy"
+	if got := c.Record().Problems; len(got) != 1 || got[0].FailureKind != want {
+		t.Errorf("got the problems %v, want one of the kind %s", got, want)
+	}
+}
+
 func TestHandlerPanicOnlyWarnsByDefault(t *testing.T) {
 	t.Parallel()
 	c, log := logging(0)

@@ -98,3 +98,23 @@ func TestSlowStopIsNoPanic(t *testing.T) {
 		}
 	})
 }
+
+func TestKindOfAPanicAtAStopHasNoSecret(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		names, book := []string{"a"}, record.New(record.Run{})
+		c := New(names, Options{
+			Book: book, Machine: func(string) Machine { return Bare{} },
+			Program: talkative{&mortal{lives: []time.Duration{time.Hour}}, "panic: key sesame denied", "exit status 2"},
+			Secrets: record.NewSecrets(map[string]string{"sesame": "KEY"}, nil),
+		})
+		defer c.Close()
+		if err := c.Start(t.Context(), names); err != nil {
+			t.Fatal(err)
+		}
+		err := c.StopForFault(names)
+		if got := book.Run().Warnings; err != nil || len(got) != 1 || !strings.Contains(got[0].Topic+got[0].Text, "panic-key-denied") {
+			t.Errorf("got the error %v and the warnings %#v, want one about panic-key-denied", err, got)
+		}
+	})
+}
