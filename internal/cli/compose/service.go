@@ -25,6 +25,7 @@ func (b *block) program() {
 	b.noteShown("the name of the image", s.Image, b.written.setting(s, "image"))
 	if s.WorkingDir != "" {
 		b.line("workdir", quote(s.WorkingDir))
+		b.noteShown("the working directory", s.WorkingDir, b.written.setting(s, "working_dir"))
 	}
 	if s.User != "" {
 		b.line("user", quote(s.User))

@@ -72,14 +72,13 @@ func readMentioned(files []string) string {
 // maskVariables masks the variables of a setting that are in its value. If they do not account for
 // all that the file does not spell out, as with env_file, it masks the whole value under a name.
 func (b *block) maskVariables(name, value string, setting any) {
-	rest, isInsideToken := value, false
+	rest, masksWhole := value, false
 	longestFirst := func(x, y string) int { return len(b.variables[y]) - len(b.variables[x]) }
 	for _, variable := range slices.SortedStableFunc(slices.Values(variableNames(setting)), longestFirst) {
 		if v := b.variables[variable]; v != "" && strings.Contains(value, v) {
 			b.mask(variable, v)
 			rest = strings.ReplaceAll(rest, v, markUnknown)
-			secret := record.NewSecrets(map[string]string{v: variable}, nil)
-			isInsideToken = isInsideToken || secret.Mask(v) != v && secret.Mask(value) == value
+			masksWhole = masksWhole || needsWholeMask(value, v)
 		}
 	}
 	literal, _ := literalText(setting)
@@ -87,9 +86,19 @@ func (b *block) maskVariables(name, value string, setting any) {
 	isUnknown := func(part string) bool {
 		return !strings.Contains(written, strings.TrimSpace(bareWords(part)))
 	}
-	if isInsideToken || slices.ContainsFunc(strings.Split(rest, markUnknown), isUnknown) {
+	if masksWhole || slices.ContainsFunc(strings.Split(rest, markUnknown), isUnknown) {
 		b.mask(name, value)
 	}
+}
+
+// needsWholeMask reports whether a value would still show a secret that is masked alone: because it
+// is inside a token, or is a short password in an address. Other short ones, such as ports, may show.
+func needsWholeMask(value, secret string) bool {
+	mask := record.NewSecrets(map[string]string{secret: "secret"}, nil).Mask
+	if isShort := mask(secret) == secret; isShort {
+		return strings.Contains(value, ":"+secret+"@")
+	}
+	return mask(value) == value
 }
 
 // mask has runs show a name in place of a value, and in place of its password if it is a URL.
