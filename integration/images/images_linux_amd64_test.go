@@ -4,10 +4,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"peerlab.example/peerlab/integration/program"
 	"peerlab.example/peerlab/internal/testkit/need"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 	"peerlab.example/peerlab/internal/testkit/testimage"
 )
 
@@ -38,4 +40,12 @@ func TestSuites(t *testing.T) {
 			}
 		})
 	}
+	t.Run("a request uses a host line", func(t *testing.T) {
+		suite := testfile.Write(t, dir+"/request.lab",
+			"peers a\nimage ./app.tar\ncommand get = GET http://self.example:1/\nfor a\nhost self.example 127.0.0.9\nend\na get\n")
+		out, _ := exec.CommandContext(t.Context(), peerlab, "run", "--fast", "--seed=1", suite).CombinedOutput() // nothing listens
+		if want := "127.0.0.9:1: connect: connection refused"; !strings.Contains(string(out), want) {
+			t.Errorf("got %s, want %q", out, want)
+		}
+	})
 }
