@@ -90,7 +90,7 @@ func (b *block) bind(v volume) {
 		b.share(source, v)
 	case errors.Is(err, fs.ErrNotExist):
 		b.mountEmpty(v.Target)
-		b.note("%s is an empty directory, because its source does not exist", v.Target)
+		b.comment("%s is an empty directory, because its source does not exist", v.Target)
 	default:
 		b.line("mount", quote(source), quote(v.Target))
 		b.noteShown("the source of "+v.Target, path.Clean(source), written)
