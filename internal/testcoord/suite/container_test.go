@@ -87,7 +87,7 @@ func TestRunnersRejectContainerLines(t *testing.T) {
 	t.Parallel()
 	for lines, want := range map[string]string{
 		forA("once"): "process pods docker", "needs images": "pods docker", forA("image ./app.tar"): "process docker",
-		forA("user 1"): "docker", forA("volume /x"): "docker", forA("alias x"): "docker", forA("mount doc.go /x"): "docker",
+		forA("user 1"): "docker", forA("volume /x"): "pods docker", forA("alias x"): "docker", forA("mount doc.go /x"): "docker",
 	} {
 		for _, runner := range []string{"process", "pods", "docker"} {
 			if _, err := parseFor(runner, twoImages+"program p $PORT\n"+lines); (err == nil) != strings.Contains(want, runner) {
@@ -130,6 +130,20 @@ func TestLocalFileOrThatOfTheImage(t *testing.T) {
 		start, local := filepath.ToSlash(s.Program.Start.String()), strings.Join(s.LocalNames("a"), " ")
 		if start != tt.start || local != tt.local {
 			t.Errorf("%q: got %q with the local files %q, want %q with %q", tt.lines, start, local, tt.start, tt.local)
+		}
+	}
+}
+
+func TestPodsAcceptAConvertedProjectWithNotes(t *testing.T) {
+	t.Parallel()
+	s, err := parseFor("pods", "edition 2\n"+twoImages+"program p\nready when up\n"+
+		forA("volume /x\nvolume /run empty 1777\nexpose 80\ndepends started b\nrespawn 1s on-failure\nhealthcheck timeout 1s = true"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{`ignores "volume"`, "cannot see the EXPOSE"} {
+		if !strings.Contains(strings.Join(s.Notes, "\n"), want) {
+			t.Errorf("got the notes %q, want %q", s.Notes, want)
 		}
 	}
 }

@@ -109,7 +109,7 @@ func (p *parser) readyWhenUp(l words.Line, within, every time.Duration) error {
 			return words.ErrorAt(l.Col(0), "", `"ready when up" needs %q and an "image" line`, Edition)
 		}
 		if r, ok := p.runner(); ok && !slices.Contains(r.Can, CanReadImage) {
-			return words.ErrorAt(l.Col(0), "", "the runner %q cannot see the EXPOSE of an image; use --fast or --runner docker", r.Name)
+			p.note(l, `the runner %q cannot see the EXPOSE of an image; give each server an "expose" or "ready" line`, r.Name)
 		}
 		return nil
 	})

@@ -36,8 +36,4 @@ func TestWrongHealthLines(t *testing.T) {
 			t.Errorf("%q: got %v, want %q", lines, err, want)
 		}
 	}
-	_, err := parseFor("pods", "edition 2\n"+twoImages+"program p\nready when up")
-	if want := "EXPOSE"; !strings.Contains(fmt.Sprint(err), want) {
-		t.Errorf("got %v, want %q", err, want)
-	}
 }

@@ -65,6 +65,9 @@ func (p *parser) volume(l words.Line) error {
 			return words.ErrorAt(l.Col(2), "", `invalid options; after the path, write nothing, or "empty" and an octal mode: empty 1777`)
 		}
 	}
+	if r, ok := p.runner(); ok && !slices.Contains(r.Can, CanConfigureImage) {
+		p.note(l, `the runner %q ignores "volume"; make sure that the image or the program creates these directories`, r.Name)
+	}
 	p.beforeEndChecks(l, func() error { return p.addMount(l, m) })
 	return nil
 }
