@@ -44,6 +44,7 @@ func (p *parser) edition(l words.Line) (any, error) {
 	s := p.suite
 	s.Strict, s.Sending, s.Fast, p.impliesNeedsImages = true, true, true, true
 	s.Demands = Demands{SteadyService: true, MonotonicReads: true, Responses: true, NoHandlerPanics: true}
+	p.keepsMountedLinks = true
 	s.LimitsAttempts, p.jsonSyntax = true, true
 	if p.jsonAsWords != nil {
 		return nil, words.ErrorAt(l.Col(0), "", "%q changes the meaning of %s; move it before that line", Edition, *p.jsonAsWords)

@@ -68,10 +68,12 @@ type parsedSoFar struct {
 	queriesPeers    bool                    // whether a step needs an answer or an event of a peer
 	namesPeers      bool                    // whether a step names peers
 
-	impliesNeedsImages bool       // whether the edition implies "needs images"
-	jsonSyntax         bool       // see readsJSON
-	jsonAsWords        *sourcePos // a line that jsonSyntax would have changed, or nil
-	unknownEdition     *Error     // the error for an edition that this release lacks, or nil
+	impliesNeedsImages bool // whether the edition implies "needs images"
+	// keepsMountedLinks is set if a mount follows none of the links inside it.
+	keepsMountedLinks bool
+	jsonSyntax        bool       // see readsJSON
+	jsonAsWords       *sourcePos // a line that jsonSyntax would have changed, or nil
+	unknownEdition    *Error     // the error for an edition that this release lacks, or nil
 }
 
 // deferredChecks is the work that must wait until all lines have been read.

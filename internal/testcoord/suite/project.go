@@ -36,12 +36,18 @@ type ProjectPath struct {
 	omitted []string // Options.Outputs, and the files of images
 	hidden  []string // the targets of the mounts inside this one
 	output  ownOutput
+	// followInto is the directory into which a mount follows the relative links that leave it, or "".
+	followInto string
 }
 
 // newProjectPath returns a path that is not listed yet.
 func (p *parser) newProjectPath(name, from string, peers []string) *ProjectPath {
+	followInto := ""
+	if dir, err := filepath.Abs(p.currentDir()); err == nil && !p.keepsMountedLinks {
+		followInto = withoutLinks(dir)
+	}
 	return &ProjectPath{
-		Name: name, From: from, Peers: peers, omitted: slices.Concat(p.Outputs, p.suite.ImageFiles()),
+		Name: name, From: from, Peers: peers, followInto: followInto, omitted: slices.Concat(p.Outputs, p.suite.ImageFiles()),
 		output: ownOutput{isOwnFile: p.IsOwnFile, files: p.Outputs, dirs: p.OutputDirs, logDir: p.LogDir, peers: p.Names.Peers},
 	}
 }

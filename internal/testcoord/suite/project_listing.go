@@ -114,7 +114,7 @@ func (l projectListing) addContents(dir Entry, skipped []fs.FileInfo) error {
 		case kind.IsDir() || kind.IsRegular():
 			err = l.add(from, name, skipped)
 		case kind == fs.ModeSymlink && l.isMount():
-			err = l.keepLink(from, name)
+			err = l.addMountedLink(from, name, skipped)
 		case kind == fs.ModeSymlink && !isAbsent(from):
 			err = l.addLink(from, name, skipped)
 		}
@@ -122,11 +122,16 @@ func (l projectListing) addContents(dir Entry, skipped []fs.FileInfo) error {
 	return err
 }
 
-// keepLink adds a link as it is. In an image, no link can lead to a file of this computer.
-func (l projectListing) keepLink(from, name string) error {
+// addMountedLink adds a link as it is, except for followInto. In an image, no link can lead to a
+// file of this computer.
+func (l projectListing) addMountedLink(from, name string, skipped []fs.FileInfo) error {
 	target, err := os.Readlink(from)
 	if err != nil {
 		return err
+	}
+	leadsInto := func(dir string) bool { return isWithin(filepath.ToSlash(withoutLinks(from)), filepath.ToSlash(dir)) }
+	if l.followInto != "" && !filepath.IsAbs(target) && !isAbsent(from) && !leadsInto(l.top) && leadsInto(l.followInto) {
+		return l.add(from, name, skipped)
 	}
 	return l.addEntry(Entry{Name: name, From: from, Mode: fs.ModeSymlink | fs.ModePerm, Link: filepath.ToSlash(target)})
 }

@@ -38,7 +38,7 @@ func (o ownOutput) has(dir string, e fs.DirEntry) bool {
 	if isLog && slices.Contains(o.peers, peer) && isOneOf(o.logDir, []string{dir, filepath.Dir(dir)}) {
 		return true
 	}
-	return searchResult.MatchString(e.Name()) || o.isOwnFile != nil && o.isOwnFile(path)
+	return searchResult.MatchString(e.Name()) || o.isOwnFile != nil && e.Type().IsRegular() && o.isOwnFile(path)
 }
 
 // fills reports whether a directory has nothing but peerlab's output. An empty one counts only if

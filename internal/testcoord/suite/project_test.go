@@ -177,3 +177,29 @@ func TestMountedFiles(t *testing.T) {
 		t.Errorf("got a change before the edit (%t), or none after it", before)
 	}
 }
+
+func TestLinksThatLeaveAMount(t *testing.T) {
+	t.Parallel()
+	dir := dirWith(t, "outside project/common project/conf/a") + "/project"
+	for name, target := range map[string]string{"source": "conf", "conf/b": "a", "conf/c": "../common", "conf/d": "../../outside"} {
+		if err := os.Symlink(target, dir+"/"+name); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for header, want := range map[string]string{
+		"":      "/m /m/a /m/b>a /m/c /m/d>../../outside",
+		Edition: "/m /m/a /m/b>a /m/c>../common /m/d>../../outside",
+	} {
+		s, err := parseProject(dir, header+"\nimage app\nfor alice\nmount source /m\nend")
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, e := range s.MountedAt("alice", "/m") {
+			got = append(got, strings.TrimSuffix(e.Name+">"+e.Link, ">"))
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%q: got %s, want %s", header, got, want)
+		}
+	}
+}
