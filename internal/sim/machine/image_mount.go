@@ -1,6 +1,9 @@
 package machine
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // ImageMount is a mount or a volume on a disk with an image.
 type ImageMount struct {
@@ -12,8 +15,11 @@ type ImageMount struct {
 	Mode  uint64
 }
 
-// AddMounts adds mounts and volumes to a new disk. Each must precede those inside it.
+// AddMounts adds mounts and volumes to a new disk. As Docker does, it orders them by depth, so that
+// one at /var/run, which is a link to /run, does not hide /run/secrets/key.
 func (d *Disk) AddMounts(mounts []ImageMount) {
+	byDepth := func(a, b ImageMount) int { return strings.Count(a.Target, "/") - strings.Count(b.Target, "/") }
+	mounts = slices.SortedStableFunc(slices.Values(mounts), byDepth)
 	shipped := make([]*inode, len(mounts)) // found before a mount hides them
 	for i, m := range mounts {
 		shipped[i] = d.find(d.root, m.Target, true).node
