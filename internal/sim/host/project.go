@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/machine"
@@ -76,9 +77,18 @@ func (l *simulatedLab) noteUsed(by *machine.Process, f machine.TemplateFile) {
 	name, peer := f.Path, by.Machine.Name
 	mounts := func(p sim.ProjectPath) bool { return p.IsMount() && p.IsFor(peer) && p.Original(f.Path) != "" }
 	if slices.ContainsFunc(l.project, mounts) {
+		if isSecretFile(f, l.header.Masked) {
+			return // its checksum would let a reader guess it
+		}
 		name = peer + ":" + name
 	}
 	l.used[name] = f.Sum
+}
+
+// isSecretFile reports whether a file has only a masked value, or is where Compose puts secrets.
+func isSecretFile(f machine.TemplateFile, masked map[string]string) bool {
+	const maxGuessable = 128 // bytes
+	return strings.HasPrefix(f.Path, "/run/secrets/") || f.Size <= maxGuessable && masked[strings.TrimSpace(string(f.Read()))] != ""
 }
 
 // realSums returns the checksums of the real files that programs have used. The rest of a project
