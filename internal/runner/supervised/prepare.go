@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -114,11 +115,12 @@ func (m *machine) image() *supervisorv1.Image {
 		return nil
 	}
 	var mounts, volumes []string
-	for _, mount := range program.Mounts {
-		if mount.IsVolume || mount.Share != nil && !m.owns(mount.Share) {
+	for i, mount := range program.Mounts {
+		if !mount.IsVolume && (mount.Share == nil || m.owns(mount.Share)) {
+			mounts = append(mounts, mount.OwnerPath(i))
+		}
+		if !slices.Contains(mounts, mount.Target) {
 			volumes = append(volumes, mount.Target)
-		} else {
-			mounts = append(mounts, mount.Target)
 		}
 	}
 	return &supervisorv1.Image{
@@ -138,7 +140,7 @@ func (m *machine) owns(share *program.Share) bool {
 	}
 	isRoot := func(peer string) bool { return userOf(peer) == "0" || userOf(peer) == "root" }
 	owner := program.OwnerOf(of.Program.UsesOf(share.Volume, of.Peers), isRoot)
-	return owner != "" && userOf(owner) == userOf(m.name) && !share.ReadOnly
+	return owner != "" && userOf(owner) == userOf(m.name)
 }
 
 // lacks returns an error for a kind of fault that the kernel of a machine cannot make. It wraps
