@@ -15,7 +15,6 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
@@ -116,7 +115,7 @@ func (m *machine) image() *supervisorv1.Image {
 	}
 	var mounts, volumes []string
 	for i, mount := range program.Mounts {
-		if !mount.IsVolume && (mount.Share == nil || m.owns(mount.Share)) {
+		if !mount.IsVolume && (mount.Share == nil || m.owns(mount.Share.Volume)) {
 			mounts = append(mounts, mount.OwnerPath(i))
 		}
 		if !slices.Contains(mounts, mount.Target) {
@@ -130,8 +129,8 @@ func (m *machine) image() *supervisorv1.Image {
 	}
 }
 
-// owns reports whether the peer's user must get the files of a share.
-func (m *machine) owns(share *program.Share) bool {
+// owns reports whether the peer's user must get the files of a shared volume.
+func (m *machine) owns(volume int) bool {
 	of := m.all.job.Suite
 	userOf := func(peer string) string {
 		own := of.Program.Of(peer)
@@ -139,7 +138,7 @@ func (m *machine) owns(share *program.Share) bool {
 		return name
 	}
 	isRoot := func(peer string) bool { return userOf(peer) == "0" || userOf(peer) == "root" }
-	owner := program.OwnerOf(of.Program.UsesOf(share.Volume, of.Peers), isRoot)
+	owner := of.Program.OwnerOf(volume, of.Peers, isRoot)
 	return owner != "" && userOf(owner) == userOf(m.name)
 }
 
