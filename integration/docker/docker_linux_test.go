@@ -35,7 +35,7 @@ func TestDocker(t *testing.T) {
 			"matrix": e.matrix, "names": e.names, "errors": e.errors, "desktop": e.desktop,
 			"built": e.built, "maelstrom": e.maelstrom, "explore": e.explore, "images": e.images,
 			"simulation": e.simulation, "lines": e.containerLines, "archive": e.archive, "probe": e.probe, "volumes": e.volumes,
-			"shares": e.shares, "compose": e.compose,
+			"shares": e.shares, "compose": e.compose, "health": e.health,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()

@@ -29,6 +29,10 @@ func Archive(name string, contents Contents) ([]byte, error) {
 	for _, dir := range contents.Volumes {
 		dirs, volumes[dir] = append(dirs, tar.Header{Name: dir[1:], Mode: 0o700, Uid: 999, Gid: 999}), object{}
 	}
+	ports := object{}
+	for _, port := range contents.Expose {
+		ports[port] = object{}
+	}
 	layer, err := pack(files, dirs, contents.Entries)
 	if err != nil {
 		return nil, err
@@ -38,8 +42,8 @@ func Archive(name string, contents Contents) ([]byte, error) {
 		"config": object{
 			"Entrypoint": contents.Entrypoint, "Cmd": contents.Cmd, "User": contents.User,
 			"WorkingDir": contents.WorkingDir, "StopSignal": contents.StopSignal, "Volumes": volumes,
-			"Healthcheck": object{"Test": contents.Healthcheck},
-			"Env":         append([]string{"PATH=/bin"}, contents.Env...),
+			"Healthcheck": object{"Test": contents.Healthcheck}, "ExposedPorts": ports,
+			"Env": append([]string{"PATH=/bin"}, contents.Env...),
 		},
 		"rootfs": object{"type": "layers", "diff_ids": []string{fmt.Sprintf("sha256:%x", sha256.Sum256(layer))}},
 	})

@@ -20,6 +20,8 @@ type Contents struct {
 	Texts map[string]string
 	// Volumes are directories that belong to the user with the ID 999.
 	Volumes []string
+	// Expose has ports such as 80/tcp.
+	Expose []string
 	// Entries are added last, and have no content: links, pipes, directories and empty files.
 	Entries []tar.Header
 
