@@ -51,7 +51,7 @@ func TestWhenAContainerIsReady(t *testing.T) {
 		want  string
 	}{
 		"one port of two": {web, Spec{}, "3s <nil>"},
-		"another port":    {web, Spec{Expose: []string{"81"}}, "1m0s db accepts no connection on port 81; if it is not meant"},
+		"another port":    {web, Spec{Expose: []string{"81"}}, "1m0s db accepts no connection on port 81 (loopback does not"},
 		"expose none":     {web, Spec{Expose: []string{"none"}}, "30s <nil>"},
 		"no port":         {Image{}, Spec{}, "30s <nil>"},
 		"health check":    {checked, Spec{}, "15s <nil>"},

@@ -70,10 +70,11 @@ func (b *baseProgram) awaitUp(ctx context.Context, name string, m crew.Machine, 
 	}
 	advice := ""
 	if !again {
-		advice = fmt.Sprintf(`; if it is not meant to listen, add the lines "for %s", "expose none" and "end" after any "include"`, name)
+		advice = " (loopback does not count); if it is not meant to listen, " +
+			fmt.Sprintf(`add the lines "for %s", "expose none" and "end" after any "include"`, name)
 	}
 	return b.await(ctx, name, p, func(ctx context.Context) error {
-		if len(openPorts(ctx, m, p.ports)) > 0 {
+		if slices.ContainsFunc(p.ports, func(port int) bool { return accepts(ctx, m, port) }) {
 			return nil
 		}
 		return fmt.Errorf("%s accepts no connection on port %s%s", name, portList(p.ports), advice)
