@@ -37,7 +37,7 @@ func (c *Crew) hasFinished(name string) bool {
 // noteJobDone is called when an instance has ended. The caller holds the lock.
 func (c *Crew) noteJobDone(i *instance) {
 	succeeded := i.endedBy == "" && i.exitStatus() == ""
-	if succeeded && (c.isJob(i.Peer) || c.onlyOnFailure(i.Peer) && c.opt.MayFinish(i.Peer)) {
+	if succeeded && (c.isJob(i.Peer) || c.onlyOnFailure(i.Peer) && c.opt.Unprobed(i.Peer)) {
 		i.endedBy, i.Ready = jobDone, cmp.Or(i.Ready, c.Now())
 	}
 }

@@ -82,15 +82,19 @@ func TestRestartWaitsForDependencies(t *testing.T) {
 func TestOnlyADisturbedStartIsRepeated(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
-		life            time.Duration
-		disturbed, dies bool
+		life                      time.Duration
+		disturbed, unprobed, dies bool
 	}{
-		"disturbed":     {time.Millisecond, true, false},
-		"undisturbed":   {time.Millisecond, false, true},
-		"already ready": {2 * time.Second, true, true},
+		"disturbed":             {time.Millisecond, true, false, false},
+		"undisturbed":           {time.Millisecond, false, false, true},
+		"already ready":         {2 * time.Second, true, false, true},
+		"no probe":              {2 * time.Second, true, true, false},
+		"no probe, undisturbed": {2 * time.Second, false, true, true},
+		"no probe, steady":      {time.Second + steadyUptime, true, true, true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			c := apiAway(t, 0, time.Hour, time.Hour, tt.life, time.Hour)
+			c.opt.Unprobed = func(string) bool { return tt.unprobed }
 			if tt.disturbed {
 				freezeDB(t, c, 5*time.Second)
 			}
@@ -126,7 +130,7 @@ func TestRespawnOnFailure(t *testing.T) {
 				c := New([]string{"a"}, Options{
 					Book: record.New(record.Run{}), Program: secondTry{m}, Machine: func(string) Machine { return Bare{} },
 					Respawn:   func(string) time.Duration { return 100 * time.Millisecond },
-					OnFailure: func(string) bool { return true }, MayFinish: func(string) bool { return mayFinish },
+					OnFailure: func(string) bool { return true }, Unprobed: func(string) bool { return mayFinish },
 				})
 				err := c.Start(t.Context(), c.Names())
 				_ = sleep.For(t.Context(), time.Second+length/2) // the second start may still run

@@ -76,15 +76,18 @@ func (c *Crew) onlyOnFailure(name string) bool {
 }
 
 // restartsAfter reports whether another start follows the death of p. Without Options.Respawn, that
-// is so only if p was not ready yet and a fault has hit a dependency. Whoever restarts a service by
-// hand would then try again, too.
+// is so only if p was still starting and a fault has hit a dependency. Whoever restarts a service
+// by hand would then try again, too.
 func (r *respawningProcess) restartsAfter(p Process) bool {
 	c, name := r.crew, r.instance.Peer
 	if c.respawnDelay(name) > 0 {
 		return p.Status() != "" || !c.onlyOnFailure(name)
 	}
 	_, h := r.state()
-	return !isClosed(r.instance.up) && c.dependencyDisturbed(name, h.since)
+	// A peer without a probe is ready at once, so only its uptime shows that its start is over.
+	unprobed := c.opt.Unprobed != nil && c.opt.Unprobed(name)
+	starting := !isClosed(r.instance.up) || unprobed && h.uptime(c.Now()) < steadyUptime
+	return starting && c.dependencyDisturbed(name, h.since)
 }
 
 // respawn keeps a started program running.

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestMayFinish(t *testing.T) {
+func TestUnprobed(t *testing.T) {
 	t.Parallel()
 	images := map[string]Image{"server": {Expose: []string{"80"}}, "checked": {Health: line("check")}}
 	for name, tt := range map[string]struct {
@@ -24,7 +24,7 @@ func TestMayFinish(t *testing.T) {
 		if tt.served {
 			b.wasReady.Store("a", true)
 		}
-		if got := b.MayFinish("a"); got != tt.want {
+		if got := b.Unprobed("a"); got != tt.want {
 			t.Errorf("%s: got %t, want %t", name, got, tt.want)
 		}
 	}

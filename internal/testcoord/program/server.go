@@ -36,10 +36,10 @@ func (s serverProgram) Start(ctx context.Context, name string, m crew.Machine) (
 	return process, err
 }
 
-// MayFinish is false for a peer with a probe or a port. But those of an image describe its own
+// Unprobed is false for a peer with a probe or a port. But those of an image describe its own
 // command, and a migration often borrows the image of a server. So with another command, they count
 // only once they have passed.
-func (b *baseProgram) MayFinish(peer string) bool {
+func (b *baseProgram) Unprobed(peer string) bool {
 	checks := func(p Probe) bool { return !p.whenUp || len(p.ports) > 0 }
 	if !slices.ContainsFunc(b.specOf(peer).Ready, checks) {
 		return true
