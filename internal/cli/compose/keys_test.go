@@ -38,3 +38,22 @@ func TestObsoleteVersionIsNoWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestHostsAndSharesFromVariablesGetANote(t *testing.T) {
+	t.Parallel()
+	const written = `{"services": {"a": {"image": "x", "scale": 2, "extra_hosts": ["x=$IP", "y=127.0.0.3"],
+		"volumes": [{"type": "bind", "source": "$FROM", "target": "/app"}]}}}`
+	p, err := decode([]byte(strings.NewReplacer("$IP", "127.0.0.2", "$FROM", "src").Replace(written)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := p.written.decode([]byte(written), nil); err != nil {
+		t.Fatal(err)
+	}
+	notes := strings.Join(convert(p, "shop").notes, "\n")
+	for what, want := range map[string]bool{"address of x": true, "address of y": false, "source of /app": true} {
+		if got := strings.Contains(notes, what+" comes from a variable"); got != want {
+			t.Errorf("%s: got the notes %q, want one: %t", what, notes, want)
+		}
+	}
+}

@@ -123,6 +123,7 @@ func (b *block) extraHosts() {
 			entry = strings.Replace(entry, ":", "=", 1)
 		}
 		name, ip, _ := strings.Cut(strings.ToLower(entry), "=")
+		b.noteShown("the address of "+name, ip, b.written.setting(b.service, "extra_hosts"))
 		if old := addresses[name]; old == "" || strings.Contains(old, ":") {
 			addresses[name] = strings.Replace(ip, "host-gateway", nowhere, 1)
 		}

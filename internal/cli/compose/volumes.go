@@ -88,6 +88,7 @@ func (b *block) bind(v volume) {
 		b.reject("the mount at %s, which is no file or directory of the project", v.Target)
 	case b.isShared(v):
 		b.share(source, v)
+		b.noteShown("the source of "+v.Target, path.Clean(source), written)
 	case errors.Is(err, fs.ErrNotExist):
 		b.mountEmpty(v.Target)
 		b.comment("%s is an empty directory, because its source does not exist", v.Target)
