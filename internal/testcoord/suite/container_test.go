@@ -88,6 +88,7 @@ func TestRunnersRejectContainerLines(t *testing.T) {
 	for lines, want := range map[string]string{
 		forA("once"): "process pods docker", "needs images": "pods docker", forA("image ./app.tar"): "process docker",
 		forA("user 1"): "docker", forA("volume /x"): "pods docker", forA("alias x"): "docker", forA("mount doc.go /x"): "docker",
+		forA("share x /x"): "docker", forA("share x /x read-only"): "pods docker", forA("share ./doc.go /x read-only"): "docker",
 	} {
 		for _, runner := range []string{"process", "pods", "docker"} {
 			if _, err := parseFor(runner, twoImages+"program p $PORT\n"+lines); (err == nil) != strings.Contains(want, runner) {
