@@ -53,6 +53,8 @@ type Change struct {
 	Warning *Warning `json:"Gap,omitempty"`
 	// KeptUnsynced says that a killed peer may have kept data that it had not synced.
 	KeptUnsynced bool `json:",omitempty"`
+	// KeptShared sets Run.KeptShared.
+	KeptShared bool `json:",omitempty"`
 	// PowerLoss has changed files of a peer, and LostRead is the next read of one of them.
 	PowerLoss *PowerLoss `json:",omitempty"`
 	LostRead  *LostRead  `json:",omitempty"`
@@ -259,6 +261,8 @@ func (r *Run) applyMachineFact(c Change) {
 	switch {
 	case c.KeptUnsynced:
 		r.KeptUnsynced = true
+	case c.KeptShared:
+		r.KeptShared = true
 	case c.PowerLoss != nil:
 		r.PowerLosses = append(r.PowerLosses, *c.PowerLoss)
 	case c.LostRead != nil:

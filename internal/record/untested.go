@@ -95,15 +95,19 @@ func (n RequestCounts) fewSucceeded() bool {
 	return servable >= enough && 100*n.OK < percent*servable
 }
 
-// Untested returns the line that says what a passed run has not tested, or "". keptUnsynced is set
-// if killed peers may have kept data that they had not synced. withoutLoad is the result of
+// Untested returns the line that says what a passed run has not tested, or "". keptUnsynced and
+// keptShared are the fields of Run. withoutLoad is the result of
 // Run.FaultsWithoutLoad. Only a search passes succeeded, because a line may well fail in one run.
 func Untested(
-	keptUnsynced bool, withoutLoad string, kills, succeeded EverTrue, duringFaults RequestCounts, txns TransactionCounts,
+	keptUnsynced, keptShared bool, withoutLoad string,
+	kills, succeeded EverTrue, duringFaults RequestCounts, txns TransactionCounts,
 ) string {
 	var parts []string
 	if keptUnsynced {
 		parts = append(parts, `power loss (killed peers kept their unsynced data; see "needs power-cuts")`)
+	}
+	if keptShared {
+		parts = append(parts, `power loss in a "share" (it keeps unsynced data; give a database a volume of its own)`)
 	}
 	if withoutLoad != "" {
 		const hint = `they ran one after the other; end the first of the two lines with "&"`
@@ -134,5 +138,5 @@ func (r *Run) Untested() string {
 	if slices.ContainsFunc(r.Operations, func(o Operation) bool { return o.Workload != 0 }) { // saves time in large labs
 		duringFaults = r.RequestsDuringFaults()
 	}
-	return Untested(r.KeptUnsynced, r.FaultsWithoutLoad(), r.KillsMet(), nil, duringFaults, r.Transactions())
+	return Untested(r.KeptUnsynced, r.KeptShared, r.FaultsWithoutLoad(), r.KillsMet(), nil, duringFaults, r.Transactions())
 }

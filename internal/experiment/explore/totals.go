@@ -19,6 +19,8 @@ type Totals struct {
 	// KeptUnsynced is set if some run killed a server without dropping its unsynced writes, so that
 	// a power loss was not tested.
 	KeptUnsynced bool `json:"kept_unsynced,omitempty"`
+	// KeptShared is set if some run has record.Run.KeptShared.
+	KeptShared bool `json:"kept_shared,omitempty"`
 	// FaultsWithoutLoad is the text of a step, such as chaos, that overlapped no workload in some run.
 	FaultsWithoutLoad string `json:"faults_without_load,omitempty"`
 	// Transactions counts those of transaction workloads.
@@ -35,7 +37,7 @@ type Totals struct {
 
 // Untested returns the line that says what the runs have not tested, or "".
 func (t *Totals) Untested() string {
-	return record.Untested(t.KeptUnsynced, t.FaultsWithoutLoad, t.KillsMet, t.Succeeded, t.DuringFaults, t.Transactions)
+	return record.Untested(t.KeptUnsynced, t.KeptShared, t.FaultsWithoutLoad, t.KillsMet, t.Succeeded, t.DuringFaults, t.Transactions)
 }
 
 // WarningSum summarizes all warnings with the same line or measure, kind and topic.
@@ -74,7 +76,7 @@ func totalsOf(r *record.Run, seed uint64, file string) Totals {
 	for _, e := range injected {
 		t.Faults[e.Kind]++
 	}
-	t.DuringFaults, t.KeptUnsynced = r.RequestsDuringFaults(), r.KeptUnsynced
+	t.DuringFaults, t.KeptUnsynced, t.KeptShared = r.RequestsDuringFaults(), r.KeptUnsynced, r.KeptShared
 	t.FaultsWithoutLoad = r.FaultsWithoutLoad()
 	for _, o := range r.Operations {
 		t.Operations[o.Decided().Outcome]++
@@ -122,6 +124,7 @@ func (t *Totals) add(other Totals) {
 	t.DuringFaults.OK += other.DuringFaults.OK
 	t.DuringFaults.Unservable += other.DuringFaults.Unservable
 	t.KeptUnsynced = t.KeptUnsynced || other.KeptUnsynced
+	t.KeptShared = t.KeptShared || other.KeptShared
 	t.FaultsWithoutLoad = max(t.FaultsWithoutLoad, other.FaultsWithoutLoad)
 	t.Transactions.Add(other.Transactions)
 	t.KillsMet = t.KillsMet.With(other.KillsMet)

@@ -51,6 +51,9 @@ var (
 // network, so that other peers do not see its connections close. The process is killed even if the
 // unplugging fails.
 func (c *Crew) kill(i *instance, signal Signal, silent bool) (err error) {
+	if signal != Kill && c.opt.WritesShare != nil && c.opt.WritesShare(i.peer.Name) {
+		c.opt.Book.Write(record.Change{KeptShared: true})
+	}
 	c.mu.Lock()
 	i.expectEnd("kill")
 	if i.Kill = killNames[signal]; silent {
