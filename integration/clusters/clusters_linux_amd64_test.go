@@ -71,6 +71,16 @@ func TestFindingInHypercore(t *testing.T) {
 	exits(t, peerlab, dir, "run --fast --seed 1 --set pause=40s fork.lab", 0, `(?m)^PASS`)
 }
 
+func TestFindingInUnleash(t *testing.T) {
+	const dir = "../../findings/new/unleash"
+	if _, err := os.Stat(dir + "/node_modules"); err != nil {
+		t.Skip(`it needs Node.js 22, PostgreSQL, and "npm install" in`, dir)
+	}
+	peerlab := program.Peerlab(t, program.Simulates)
+	exits(t, peerlab, dir, "run --seed 1 crash.lab", 1, `(?s)web died.*KnexTimeoutError`)
+	exits(t, peerlab, dir, "run --seed 1 --set pause=40s crash.lab", 0, `(?m)^PASS`)
+}
+
 func TestFindingInGraphileWorker(t *testing.T) {
 	need.Programs(t, "npm", "psql", "/usr/lib/postgresql/15/bin/initdb")
 	peerlab, dir := program.Peerlab(t, program.Simulates), t.TempDir()
