@@ -186,7 +186,7 @@ func (l *lexer) word() (Word, error) {
 			l.pos += n
 			mayQuote = r == '=' || r == '~'
 			if r == '"' && l.line[at-1] != '\\' { // a quote at the start of the word never gets here
-				inJSONString = !inJSONString && strings.Contains("{[:,", l.line[at-1:at])
+				inJSONString = !inJSONString && strings.ContainsAny(l.line[at-1:at], "{[:,")
 			}
 		}
 		if err != nil {

@@ -39,7 +39,7 @@ func csvField(text string) string { return `"` + strings.ReplaceAll(text, `"`, `
 // mountEntries returns what must be copied for a mount or a volume.
 func mountEntries(of *suite.Suite, peer string, m lab.Mount) []suite.Entry {
 	if m.Empty {
-		return []suite.Entry{{Name: m.Target, Mode: os.ModeDir | os.FileMode(m.Mode)}}
+		return []suite.Entry{{Name: m.Target, Mode: os.ModeDir | os.FileMode(m.Mode&0o7777)}}
 	}
 	return of.MountedAt(peer, m.Target)
 }

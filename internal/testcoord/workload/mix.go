@@ -84,7 +84,7 @@ func (r *mixRun) generate(ctx context.Context) {
 	playing := make(chan struct{}, r.clients(len(r.Peers)))
 	for wait(limited, r.nextTurn()) {
 		// Each case has its own random numbers, so that removing a fault changes few requests.
-		chance := rand.New(rand.NewPCG(r.Seed, r.random.Uint64())) //nolint:gosec // the seed must decide
+		chance := rand.New(rand.NewPCG(r.Seed, r.random.Uint64()))
 		select {
 		case playing <- struct{}{}:
 			c := r.newCase()
