@@ -110,7 +110,7 @@ These differences are general:
 - A file has no birth time. Neither a read nor a write through a mapping changes its times.
 - Loopback takes 10 µs, and TCP has no TIME_WAIT. A former listener can connect, and a disconnected socket can listen.
 - Process IDs are never reused, except for process 1 of an image.
-- A thread that [counts in a loop](../simulation.md#unmodified-programs) is never preempted.
+- A thread that [counts in a loop](../limits.md#unmodified-programs) is never preempted.
 `
 
 // supportTexts introduces the names of each kind of support. Those with a limit are listed by limit.

@@ -19,7 +19,7 @@ const healthExample = "healthcheck interval 5s timeout 1s = redis-cli ping"
 func init() {
 	forKind("healthcheck", 1, healthExample, (*parser).healthCheck,
 		docRow{"healthcheck [SETTING VALUE]… [= ACTION]",
-			"in a `for` block, changes [the `HEALTHCHECK`](runners.md#health-checks) of the image; `healthcheck none` disables it"})
+			"in a `for` block, changes [the `HEALTHCHECK`](images.md#health-checks) of the image; `healthcheck none` disables it"})
 	forKind("expose", 1, "expose 80 8000-8002", (*parser).expose,
 		docRow{"expose PORT…", "in a `for` block, replaces the `EXPOSE` of the image for `ready when up`; `expose none` removes it"})
 }

@@ -19,7 +19,7 @@ func init() {
 		// "limit cpus 4" may be a command for a service named limit, and then the name wins.
 		matchesForm: func(_ *parser, l words.Line) bool { return !l.Is(1, "cpus") && readLimit(&MachineLimits{}, l) == nil },
 		table:       "header", rows: []docRow{
-			{"limit disk|memory SIZE", "sets that [limit](simulation.md#limits) for each simulated machine; other runners ignore it"},
+			{"limit disk|memory SIZE", "sets that [limit](limits.md#memory-and-disk) for each simulated machine; other runners ignore it"},
 			{"limit cpus N", "shows 1 to 64 processors to unmodified programs in a simulation; by default they see 1, and may pin themselves to any"},
 		},
 	}
