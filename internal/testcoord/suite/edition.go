@@ -26,7 +26,7 @@ type Demands struct {
 func init() {
 	kinds["edition"] = &lineKind{
 		header: true, args: 1, example: Edition, parse: (*parser).edition, table: "header",
-		rows: []docRow{{Edition, "turns on [the current defaults](#editions); also counts in an included file"}},
+		rows: []docRow{{Edition, "turns on [the current defaults](reference/editions.md); also counts in an included file"}},
 	}
 }
 

@@ -27,7 +27,7 @@ func init() {
 		table: "header", rows: []docRow{
 			{NeedsPowerCuts, "rejects runners where a kill is not a [power loss](faults.md#kills)"},
 			{NeedsMachines, "gives each peer its own process, sockets and disk, also [with `--fast`](simulation.md#engines)"},
-			{NeedsImages, "never replaces [an image](images.md) or its files by local ones, and rejects runners without images"},
+			{NeedsImages, "is [implied by the edition](reference/editions.md#without-needs-images)"},
 		},
 	}
 }
