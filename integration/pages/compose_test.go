@@ -37,12 +37,30 @@ func composeReader(t *testing.T, programs ...string) *reader {
 // TestCompose replaces the page's public images by a local archive, so that nothing is pulled.
 func TestCompose(t *testing.T) {
 	t.Parallel()
-	r := composeReader(t, "sh", "redis-server", "redis-cli")
+	const python = "/usr/bin/python3"
+	r := composeReader(t, python)
+	testimage.Write(t, filepath.Join(r.dir, "image.tar"), pythonImage(t, python))
 	page := strings.ReplaceAll(testfile.Read(t, "../../docs/compose.md"), "image: ", "image: ./image.tar # ")
 	r.follow(testfile.Temp(t, "compose.md", page), r.console)
-	if r.commands < 5 || r.files < 4 {
+	if r.commands < 5 || r.files < 3 {
 		t.Errorf("found only %d commands and %d files", r.commands, r.files)
 	}
+}
+
+// pythonImage returns an image with Python and the modules that the page's shop imports.
+func pythonImage(t *testing.T, python string) testimage.Contents {
+	t.Helper()
+	const script = `import encodings.idna, hmac, http.server, json, secrets, sqlite3, sys
+for m in list(sys.modules.values()): print(getattr(m, "__file__", None) or "")`
+	out, err := exec.CommandContext(t.Context(), python, "-I", "-S", "-c", script).Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	image := testimage.Contents{Programs: []string{python}, Files: map[string]string{}, Env: []string{"PYTHONHOME=/usr"}}
+	for file := range strings.FieldsSeq(string(out)) {
+		image.Files[file] = file
+	}
+	return image
 }
 
 // secretProject has a secret from each source, with eight characters. Its service starts only if it
