@@ -12,7 +12,7 @@ tasks:
 
   demo:
     desc: Three peers find each other, chat, and pass a suite
-    cmd: go run ./cmd/peerlab run examples/first.lab
+    cmd: go run ./cmd/peerlab run --runner process examples/first.lab
 
   build:
     desc: Build bin/peerlab, with the guests of the simulation in it

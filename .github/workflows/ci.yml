@@ -80,7 +80,7 @@ jobs:
       # setup-go forbids other toolchains, but simulations need one if the stable Go is not supported yet.
       - run: echo GOTOOLCHAIN=auto >>"$GITHUB_ENV"
         shell: bash
-      - run: go run ./cmd/peerlab run examples/chaos.lab
+      - run: go run ./cmd/peerlab run --runner process examples/chaos.lab
       - run: go test ./...
       # Ubuntu restricts ptrace, which the search in Redis needs. A skipped search fails the step.
       - name: Follow the rest of the README

@@ -19,7 +19,7 @@ type trial struct {
 
 func TestExamples(t *testing.T) {
 	runTrials(t, "../../examples", []trial{
-		{"etcd", "explore --jobs 1 --seeds 1..3 --out " + t.TempDir() + " etcd/chaos.lab", "\nPASS ", 0},
+		{"etcd", "explore --runner sim --jobs 1 --seeds 1..3 --out " + t.TempDir() + " etcd/chaos.lab", "\nPASS ", 0},
 		{"old reads of etcd", "run --runner sim --seed 1 --until-failure --repeat 50 --set read=peek etcd/chaos.lab", "not linearizable", 1},
 		{"gossipsub", "run --runner sim --seed 1 --until-failure --repeat 50 gossipsub/split.lab", "messages until output ~ /after/\n ", 1},
 		{"small meshes of gossipsub", "run --runner sim --seed 1 --set d=2 gossipsub/split.lab", "\nPASS ", 0},
@@ -36,7 +36,7 @@ func TestCrashes(t *testing.T) {
 		"truncate": "way=truncate", "recreate": "way=recreate", "pair": "way=pair",
 		"start": "when=start", "stop": "when=stop --set kinds=interrupt",
 	} {
-		for engine, flags := range map[string]string{"wasm": "", "native": " --fast"} {
+		for engine, flags := range map[string]string{"wasm": " --runner sim", "native": " --fast"} {
 			search := "explore crashes.lab --jobs 1 --until-failure --out " + t.TempDir() + " --set " + params + flags
 			trials = append(trials, trial{engine + ", " + name, search + " --seeds 1..200", " (before ", 1},
 				trial{engine + ", " + name + ", fixed", search + " --seeds 1..20 --set version=fixed", "\nPASS ", 0})
@@ -54,7 +54,7 @@ func TestCrashesOnFaultyDisks(t *testing.T) {
 	for _, bug := range []struct{ way, kind, shows string }{
 		{"retry", "failing", "disk alice failing, from "}, {"trust", "corrupt", " of /data/journal at offset "},
 	} {
-		for engine, flags := range map[string]string{"wasm": "", "native": " --fast"} {
+		for engine, flags := range map[string]string{"wasm": " --runner sim", "native": " --fast"} {
 			name := engine + ", " + bug.way
 			search := "explore disks.lab --jobs 1 --until-failure --out " + t.TempDir() + " --set way=" + bug.way + flags
 			trials = append(trials, trial{name, search + " --seeds 1..100 --set kinds=" + bug.kind, bug.shows, 1},

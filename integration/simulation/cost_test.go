@@ -81,7 +81,7 @@ func (v *version) change(b *testing.B) time.Duration {
 
 func (v *version) explore(b *testing.B, seeds int) time.Duration {
 	b.Helper()
-	return v.run(b, "./edited", "coordinator", "explore", "--jobs=1", fmt.Sprint("--seeds=1..", seeds), "calm.lab")
+	return v.run(b, "./edited", "coordinator", "explore", "--runner=sim", "--jobs=1", fmt.Sprint("--seeds=1..", seeds), "calm.lab")
 }
 
 // run runs a command, and returns the CPU time that it and its children used.

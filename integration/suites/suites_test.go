@@ -25,7 +25,7 @@ func TestProcesses(t *testing.T) {
 		{"../../examples/churn.lab"},
 	} {
 		t.Run(filepath.Base(args[len(args)-1]), func(t *testing.T) {
-			run := []string{"coordinator", "run", "--seed", "1", "--logs", t.TempDir()}
+			run := []string{"coordinator", "run", "--runner", "process", "--seed", "1", "--logs", t.TempDir()}
 			out, err := exec.Command(peerlab, append(run, args...)...).CombinedOutput()
 			if err != nil || !strings.Contains(string(out), "PASS") {
 				t.Errorf("the suites did not pass: %v\n%s", err, out)
@@ -46,7 +46,8 @@ func TestFastExamples(t *testing.T) {
 
 // TestService tests a service with a peer inside through its HTTP endpoints.
 func TestService(t *testing.T) {
-	if out, err := exec.Command(program.Peerlab(t), "coordinator", "run", "../../examples/service/service.lab").CombinedOutput(); err != nil {
+	cmd := exec.Command(program.Peerlab(t), "coordinator", "run", "--runner", "process", "../../examples/service/service.lab")
+	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

@@ -101,8 +101,8 @@ func newRoot(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 			"It simulates Go code and unmodified Linux programs through partitions, crashes and power loss.\n" +
 			"It checks safety and liveness, shrinks failures, and reproduces them from a seed. The same tests\n" +
 			"run on real processes and containers. Each peer has a console for your own commands.",
-		Example: "  peerlab run --fast examples/chaos.lab\n" +
-			"  peerlab explore --fast --seeds 1..20 examples/chaos.lab\n" +
+		Example: "  peerlab run examples/chaos.lab\n" +
+			"  peerlab explore --seeds 1..20 examples/chaos.lab\n" +
 			"  peerlab bootstrap\n" +
 			"  peerlab peer --bootstrap 127.0.0.1:7700 --name alice",
 		Version:       daemon.VersionLine(),

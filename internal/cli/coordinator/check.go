@@ -38,7 +38,7 @@ func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 		Short: "check suites without running them",
 		Long: "Reads suites and the files they include, and reports all errors with their positions.\n" + fastByDefault + "\n\n" +
 			"Exit codes: 0 no errors, 2 a suite has errors.",
-		Example: "  peerlab check --fast examples\n" +
+		Example: "  peerlab check examples\n" +
 			"  peerlab check --runner netns --set n=50 my.lab",
 		Args: cmdline.Operands(1, cmdline.Many),
 		RunE: func(cmd *cobra.Command, paths []string) error {

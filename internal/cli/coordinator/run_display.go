@@ -209,7 +209,7 @@ func newServe(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 		Short: "run suites, and watch them in a browser",
 		Long: "Runs suites like \"peerlab run\", and shows their reports in a browser while they run. The\n" +
 			"pages stay until Ctrl-C.",
-		Example: "  peerlab coordinator serve --ui 127.0.0.1:7790 examples/first.lab\n" +
+		Example: "  peerlab coordinator serve --runner process --ui 127.0.0.1:7790 examples/first.lab\n" +
 			"  peerlab coordinator serve --watch examples/first.lab\n" +
 			"  peerlab coordinator serve --repeat 20 --keep-going examples",
 	}

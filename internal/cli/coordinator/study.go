@@ -45,8 +45,8 @@ func newStudy(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 			"measures and waiting times change. The first --vary is the x axis, and the others are curves.\n" + fastByDefault + "\n" +
 			"With any runner except sim, the peers are real, and the default of --jobs is twice as high.\n\n" +
 			"Exit codes: 0 all runs passed, 1 a run failed, 2 invalid suite or flag, 130 Ctrl-C.",
-		Example: "  peerlab study --fast --vary n=10,20,50,100 --report seen examples/scale/scale.lab\n" +
-			"  peerlab study --fast --vary n=10,50,200 --vary profile=lan,wan --runs 5 examples/scale/scale.lab",
+		Example: "  peerlab study --vary n=10,20,50,100 --report seen examples/scale/scale.lab\n" +
+			"  peerlab study --vary n=10,50,200 --vary profile=lan,wan --runs 5 examples/scale/scale.lab",
 		Args: cmdline.Operands(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f.applySuiteDefault(cmd.Flags(), apps, args[0])
