@@ -23,12 +23,12 @@ tasks:
     cmd: tools/release {{.CLI_ARGS}}
 
   test:
-    desc: Run the tests of this module; with TEST_BUILDS=1, also those that build a simulation
+    desc: Run the tests of this module; with TEST_BUILDS=1, also the slow ones and those that build a simulation
     cmd: go test ./...
 
   test:race:
     desc: Run all tests with the race detector, which needs a C compiler
-    cmd: go test -race -cpu 1 ./... # .ci/parts explains -cpu
+    cmd: TEST_SLOW=1 go test -race -cpu 1 ./... # .ci/parts explains -cpu
 
   test:*:
     desc: Run the tests of a module in examples/, as in test:raft or test:bugs

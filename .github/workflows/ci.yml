@@ -82,6 +82,8 @@ jobs:
         shell: bash
       - run: go run ./cmd/peerlab run --runner process examples/chaos.lab
       - run: go test ./...
+        env:
+          TEST_SLOW: '1'
       # Ubuntu restricts ptrace, which the search in Redis needs. A skipped search fails the step.
       - name: Follow the rest of the README
         if: matrix.system == 'ubuntu-latest'

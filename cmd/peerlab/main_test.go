@@ -75,6 +75,7 @@ func (m tests) Run() int {
 //	nopeers ADDR        wait until all peers of the coordinator at this address have ended
 func TestScripts(t *testing.T) {
 	t.Parallel()
+	need.Slow(t)
 	need.Unix(t, "shell, signals and error messages")
 	testscript.Run(t, testscript.Params{
 		Dir:                 "testdata/script",

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"peerlab.example/peerlab/internal/testkit/need"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
@@ -32,6 +33,7 @@ func finishStudy(t *testing.T, dir, suite string) (csv string) {
 
 func TestKilledStudyResumes(t *testing.T) {
 	t.Parallel()
+	need.Slow(t)
 	suite, dir := testfile.Temp(t, "a.lab", resumedSuite), t.TempDir()
 	lines := func() int {
 		journal, _ := os.ReadFile(filepath.Join(dir, "study.journal")) // it is missing at first
@@ -64,6 +66,7 @@ func TestKilledStudyResumes(t *testing.T) {
 
 func TestStudyResumesAfterAFullDisk(t *testing.T) {
 	t.Parallel()
+	need.Slow(t)
 	if err := exec.CommandContext(t.Context(), "unshare", "-rm", "true").Run(); err != nil {
 		t.Skip("cannot create namespaces: ", err)
 	}

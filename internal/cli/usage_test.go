@@ -15,6 +15,7 @@ import (
 	"peerlab.example/peerlab/internal/cli/cmdline"
 	"peerlab.example/peerlab/internal/config"
 	"peerlab.example/peerlab/internal/peer/workbench"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // stderrOf runs an invalid command line and returns its errors.
@@ -79,6 +80,7 @@ var goName = regexp.MustCompile(`strconv|\b[a-z]+\.[A-Z][a-z]+[A-Z]?|\b(time|par
 // must not contain Go names.
 func TestValueErrors(t *testing.T) {
 	t.Parallel()
+	need.Slow(t)
 	check := func(where string, err error) (wrong bool) {
 		if err != nil && goName.MatchString(err.Error()) {
 			t.Errorf("%s: the error contains a Go name: %v", where, err)

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/testkit/need"
 	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
 )
 
@@ -216,6 +217,7 @@ func TestMissedEntryIsRepaired(t *testing.T) {
 // TestFrequentWrites checks that data that change all the time do not cause extra full syncs.
 func TestFrequentWrites(t *testing.T) {
 	t.Parallel()
+	need.Slow(t)
 	inLab(t, "lan", func(t *testing.T, l *lab) {
 		p := l.many(20)
 		l.eventually(time.Minute, func() error { return allSee(p) })

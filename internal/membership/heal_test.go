@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/testkit/need"
 	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
 )
 
@@ -70,6 +71,7 @@ func TestSplitHeals(t *testing.T) {
 // gossips to lost members.
 func TestLargeSplitsHeal(t *testing.T) {
 	t.Parallel()
+	need.Slow(t)
 	for _, cut := range []int{1, 15} {
 		t.Run(fmt.Sprint(cut), func(t *testing.T) {
 			t.Parallel()

@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/testkit/need"
 	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
 )
 
@@ -336,6 +337,7 @@ func (e *endless) Read(b []byte) (int, error) {
 // member.
 func TestLongLiar(t *testing.T) {
 	t.Parallel()
+	need.Slow(t)
 	inLab(t, "lan", func(t *testing.T, l *lab) {
 		names := []string{"alice", "bob", "carol", "dave"}
 		p := l.group(names...)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/testkit/need"
 	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
 )
 
@@ -57,6 +58,7 @@ func (p *peer) invent(count int) {
 
 func TestShortLives(t *testing.T) {
 	t.Parallel()
+	need.Slow(t)
 	for _, profile := range []string{"lan", "local"} {
 		t.Run(profile, func(t *testing.T) {
 			t.Parallel()

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"peerlab.example/peerlab/internal/testkit/need"
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
@@ -48,6 +49,7 @@ func (c *callCounter) reset() {
 //
 //	PEERLAB_REFILL_STORM=200 go test -run RefillStorm -v ./internal/peer
 func TestRefillStorm(t *testing.T) {
+	need.Slow(t)
 	sizes := []int{20}
 	if more, err := strconv.Atoi(os.Getenv("PEERLAB_REFILL_STORM")); err == nil {
 		sizes = append(sizes, more)

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // busyRun returns a run in which alice answers ten times a second for an hour. Her clock always differs, and
@@ -35,6 +36,7 @@ func sizeOf(t *testing.T, v any) int {
 
 func TestClocksDoNotDisplaceChanges(t *testing.T) {
 	t.Parallel()
+	need.Slow(t)
 	r := busyRun(600)
 	subjects, noRoom := statesOf(r, 30*time.Minute)
 	var live liveStates
@@ -60,6 +62,7 @@ func TestClocksDoNotDisplaceChanges(t *testing.T) {
 
 func TestFullPageKeepsReadingsNearTheFailure(t *testing.T) {
 	t.Parallel()
+	need.Slow(t)
 	r := busyRun(1)
 	for i := range r.Readings {
 		r.Readings[i].At *= 100 // too slow for a field to be restless

@@ -14,6 +14,7 @@ import (
 
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/report"
+	"peerlab.example/peerlab/internal/testkit/need"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
@@ -169,6 +170,7 @@ func TestPageIsRebuilt(t *testing.T) {
 // TestPageIsBounded checks the size of pages for runs with too many events or too much text.
 func TestPageIsBounded(t *testing.T) {
 	t.Parallel()
+	need.Slow(t)
 	r := &record.Run{Suite: "flood", Peers: []string{"alice"}}
 	for i := range report.PageEvents + 500 {
 		text := strings.Repeat(string(rune('a'+i%26)), 300) + time.Duration(i).String()

@@ -12,6 +12,7 @@ import (
 	"peerlab.example/peerlab/internal/membership"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // guestMode is the argument that turns the test binary into a guest.
@@ -34,6 +35,7 @@ func apps() []func() app.App { return []func() app.App{func() app.App { return c
 // of gossip early, because all peers gossip at almost the same moment.
 func TestTheoryAndSimulation(t *testing.T) {
 	t.Parallel()
+	need.Slow(t)
 	const most = 3
 	src, errSrc := os.ReadFile("../../../examples/scale/scale.lab")
 	tuning, err := membership.Profile("lan")

@@ -12,6 +12,7 @@ import (
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // shownAt returns the lines that a peer has shown in a view, in order.
@@ -59,6 +60,7 @@ func TestRepeatStopsAtFailure(t *testing.T) {
 // without effect also count towards the limit.
 func TestRunawayRepeat(t *testing.T) {
 	t.Parallel()
+	need.Slow(t)
 	for _, lines := range []string{"m = 1\nsection x", "[sim] m = 1"} {
 		src := "peers alice\nn = 20000\nrepeat $n\n  m = 1\nend\nn = 9000\nrepeat $n\n  repeat $n\n" + lines + "\n  end\nend\n"
 		l, r, _ := runSuite(t, src, testOptions{RunOptions: RunOptions{KeepGoing: true}}, nil)

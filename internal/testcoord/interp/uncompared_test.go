@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // checkOutcome is how a check ends if it may be unable to compare some answers.
@@ -75,6 +76,7 @@ func TestValuesOfAnotherSort(t *testing.T) {
 
 func TestWhatCannotBeCompared(t *testing.T) {
 	t.Parallel()
+	need.Slow(t)
 	const leaders = `rule r = status jq 'map(select(.%s == "leader")) | length <= 1'` + "\ninvariant all satisfy r"
 	long := strings.Repeat("line\n", 250_000)
 	for _, tt := range []struct {

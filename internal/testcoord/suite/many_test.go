@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/chaos"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 func TestLimitsGrowWithThePeers(t *testing.T) {
 	t.Parallel()
+	need.Slow(t)
 	steps := strings.Repeat("lab sleep 1s\n", maxSteps+1)
 	faults := "faults for 1m\n" + strings.Repeat("  lab     kill p1000 at 12.345s for 1.234s\n", 30_000) + "end\n"
 	for _, c := range []struct{ src, want string }{

@@ -10,11 +10,13 @@ import (
 	"time"
 
 	"peerlab.example/peerlab/internal/sim/machine"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // TestRenamesAsOnExt4 compares the name that a file has after a power loss with that on Linux.
 func TestRenamesAsOnExt4(t *testing.T) {
 	t.Parallel()
+	need.Slow(t)
 	const setup = `put() { dd if=/dev/urandom bs=4k count=1 status=none conv=notrunc "$@"; }
 		mkdir d; put of=d/a; sync d/a; `
 	program := compile(t, "testdata/tools.c")

@@ -85,6 +85,7 @@ func TestEachCallIsProgress(t *testing.T) {
 
 func TestSpinsOfRuntimesEnd(t *testing.T) {
 	t.Parallel()
+	need.Slow(t)
 	if testing.Short() {
 		t.Skip("compiles Go and Java")
 	}

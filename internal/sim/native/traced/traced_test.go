@@ -32,6 +32,7 @@ func must[T any](v T, err error) T {
 // compile returns the program for a file of C.
 func compile(t *testing.T, source string, flags ...string) string {
 	t.Helper()
+	need.Slow(t)
 	need.Programs(t, "cc")
 	must(os.ReadFile(source)) // so go test knows that it depends on this file
 	program := filepath.Join(t.TempDir(), "program")

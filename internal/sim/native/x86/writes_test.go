@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // someRegisters returns registers whose sums are all different.
@@ -76,6 +78,7 @@ func listedAddress(i listed, r *Registers) (at uint64, ok bool) {
 
 func TestWritesAgreesWithObjdump(t *testing.T) {
 	t.Parallel()
+	need.Slow(t)
 	const file = "/usr/lib/x86_64-linux-gnu/libc.so.6" // it also has VEX and EVEX
 	if _, err := os.Stat(file); err != nil || testing.Short() {
 		t.Skip("disassembles", file)

@@ -96,6 +96,7 @@ func find(t *testing.T, file string) []int64 {
 
 func TestFindAgreesWithObjdump(t *testing.T) {
 	t.Parallel()
+	need.Slow(t)
 	const dir = "/usr/lib/x86_64-linux-gnu/"
 	files := []string{dir + "ld-linux-x86-64.so.2"}
 	if !testing.Short() {
