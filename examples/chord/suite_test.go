@@ -26,7 +26,8 @@ func TestOriginalBreaks(t *testing.T) {
 // TestVariantReachesProcesses sets a wrong variant, which only a peer that has read it can refuse.
 func TestVariantReachesProcesses(t *testing.T) {
 	t.Parallel()
-	out, _ := exec.CommandContext(t.Context(), "go", "run", ".", "coordinator", "run", "--set", "variant=other", "original.lab").CombinedOutput()
+	out, _ := exec.CommandContext(t.Context(), "go", "run", ".", "coordinator", "run", "--runner", "process",
+		"--set", "variant=other", "original.lab").CombinedOutput()
 	if !regexp.MustCompile(`VARIANT is "other"`).Match(out) {
 		t.Errorf("want a refused variant in\n%s", out)
 	}
