@@ -1,6 +1,6 @@
-// Package expect has the expectations of a suite. In "expect alice sees bob", the predicate is "sees
-// bob", and its [Word] is "sees". Each predicate has a file: how suites write it, when it is true at
-// a peer, what people see of it, and why it failed.
+// Package expect has the expectations of a suite. In "expect alice roster size = 2", the predicate is
+// "roster size = 2", and its [Word] is "roster". Each predicate has a file: how suites write it, when
+// it is true at a peer, what people see of it, and why it failed.
 //
 // A record.Peer collects the events of one peer as they arrive. After each event, a Watch knows
 // whether an expectation is met. Explain uses the events of the whole run to say why it is not:
