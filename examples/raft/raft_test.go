@@ -91,7 +91,7 @@ func TestExploreFindsOldReads(t *testing.T) {
 	var out string
 	var err error
 	for first := 1; first < 1000 && !strings.Contains(out, stale); first += 100 {
-		out, err = exploreReads(t, program, "--seeds", fmt.Sprint(first, "..", first+99), "--until-failure")
+		out, err = exploreReads(t, program, "--runner", "sim", "--seeds", fmt.Sprint(first, "..", first+99), "--until-failure")
 	}
 	if err == nil || !strings.Contains(out, stale) || !strings.Contains(out, "written: ") {
 		t.Errorf("%v; want stale reads, and the fault that causes them\n%s", err, out)
