@@ -70,7 +70,7 @@ func (b *baseProgram) awaitUp(ctx context.Context, name string, m crew.Machine, 
 	}
 	advice := ""
 	if !again {
-		advice = " (loopback does not count); if it is not meant to listen, " +
+		advice = " (loopback does not count, so listen on 0.0.0.0); if it is not meant to listen, " +
 			fmt.Sprintf(`add the lines "for %s", "expose none" and "end" after any "include"`, name)
 	}
 	return b.await(ctx, name, p, func(ctx context.Context) error {

@@ -48,8 +48,9 @@ func (r *mixRun) failedCheckVerdict(q *mixRequest) record.Verdict {
 		v.Help = fmt.Sprintf("end %q before the workload ends", active[severe].Text)
 	}
 	v = r.withCase(v, q)
-	if sent := q.of.requests; v.Result == record.CheckViolated && r.findsNothing(q) {
-		v.Evidence.Loss = &record.Loss{From: sent[0].Start, To: sent[len(sent)-1].returnedAt}
+	created := slices.IndexFunc(q.of.requests, (*mixRequest).Passed)
+	if v.Result == record.CheckViolated && created >= 0 && r.findsNothing(q) {
+		v.Evidence.Loss = &record.Loss{From: q.of.requests[created].Start, To: q.returnedAt}
 	}
 	return v
 }
