@@ -41,7 +41,7 @@ func (p *parser) neverSet(col int, name string) error {
 		return words.ErrorAt(col, "", "unknown variable $%s; did you mean $%s?", name, near)
 	}
 	return words.ErrorAt(col, "",
-		"unknown variable $%s: make it a parameter, or assign it in a step; for literal text, write '$%[1]s'", name)
+		"unknown variable $%s: name it before the \"=\" and pass it as an argument, or assign it in a step; for literal text, write '$%[1]s'", name)
 }
 
 var scriptFlag = regexp.MustCompile(`^-[a-z]*[ce]$`)
