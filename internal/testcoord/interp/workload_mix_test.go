@@ -98,6 +98,34 @@ func TestMixChecksEachCase(t *testing.T) {
 	})
 }
 
+// The period of a loss selects the faults that a failure shows, and the time of its replay.
+func TestMixDatesALostObject(t *testing.T) {
+	t.Parallel()
+	const steps = mixHead + " concurrency 1 / id = list / expect get $KEY / end"
+	_, r := runMix(t, steps, func(r request) (any, error) {
+		switch {
+		case r.n == 1:
+			_, _ = taking(time.Second)(r)
+			return busy(r)
+		case r.name == "get" && r.args[0] == "1000000":
+			return withStatus(404)(r)
+		}
+		return "1", nil
+	})
+	failure := r.Failures()[0]
+	loss, requests := failure.Evidence.Loss, failure.Evidence.Operations
+	if loss == nil || len(requests) != 3 {
+		t.Fatalf("got the loss %v and the requests %v, want two attempts to create, and a check", loss, requests)
+	}
+	if created := requests[1].Start; loss.From != created {
+		t.Errorf("the loss begins at %v, want the attempt that succeeded, at %v", loss.From, created)
+	}
+	const loadEnds, recovery = 3 * time.Second, 20 * time.Second
+	if lastCheck := requests[2].Start; loss.To < loadEnds || loss.To > lastCheck-recovery/2 {
+		t.Errorf("the loss ends at %v, want the first check, long before the last one at %v", loss.To, lastCheck)
+	}
+}
+
 func slowID(r request) (any, error) {
 	_, err := taking(4 * time.Second)(r)
 	return "id", err

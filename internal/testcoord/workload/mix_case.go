@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"time"
 
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
@@ -35,6 +36,8 @@ type mixRequest struct {
 	of    *mixCase
 	line  *MixLine
 	wrong error // what is wrong with the answer to a check
+
+	failingSince time.Duration // for a check that was repeated, when its first attempt returned
 }
 
 func (r *mixRun) newCase() *mixCase {

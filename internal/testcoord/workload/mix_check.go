@@ -113,6 +113,7 @@ func (r *mixRun) retryCheck(ctx context.Context, q *mixRequest, since time.Durat
 	if !q.answered() {
 		since = q.Start
 	}
+	first := q
 	r.retryWithPauses(ctx, since, seriesPause, func() (done bool) {
 		// An error must not hide an earlier wrong answer.
 		if again := r.send(ctx, q.of, q.line, q.Peer); again.answered() || !q.answered() {
@@ -120,6 +121,7 @@ func (r *mixRun) retryCheck(ctx context.Context, q *mixRequest, since time.Durat
 		}
 		return r.holds(q)
 	})
+	q.failingSince = first.returnedAt
 	return q
 }
 
