@@ -41,7 +41,7 @@ func TestWrittenFaults(t *testing.T) {
 		if err := os.WriteFile(path, []byte(suite), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		return run(t, lab, append([]string{"coordinator", "run", "--runner", "sim", "--fast", "--seed=1", path}, flags...)...)
+		return run(t, lab, append([]string{"coordinator", "run", "--seed=1", path}, flags...)...)
 	}
 	for name, faults := range map[string]int{"index": 1, "tombstone": 1, "ticket": 2, "hints": 3, "ledger": 0, "mirror": 4} {
 		t.Run(name, func(t *testing.T) {
@@ -70,7 +70,7 @@ func TestWrittenFaults(t *testing.T) {
 
 // TestLateAccept shows with written faults that a mistake of paxos is real.
 func TestLateAccept(t *testing.T) {
-	lab, args := build(t, "./paxos"), []string{"coordinator", "run", "--fast", "--seed=1", "paxos/late-accept.lab"}
+	lab, args := build(t, "./paxos"), []string{"coordinator", "run", "--seed=1", "paxos/late-accept.lab"}
 	failure := regexp.MustCompile(`(?m)^FAIL .* invariant all agree `)
 	if out, code := run(t, lab, append(args, "--until-failure", "--repeat=50")...); code != 1 || !failure.MatchString(out) {
 		t.Errorf("the mistake: exit code %d; want a failure of the invariant\n%s", code, out)

@@ -19,7 +19,7 @@ func needPythonAndRedis(t *testing.T) {
 func TestServiceSuitesAreValid(t *testing.T) {
 	needPythonAndRedis(t)
 	suites, _ := filepath.Glob("services/*.lab")
-	if out, code := run(t, build(t, "."), append([]string{"coordinator", "check", "--fast"}, suites...)...); code != 0 {
+	if out, code := run(t, build(t, "."), append([]string{"coordinator", "check"}, suites...)...); code != 0 {
 		t.Errorf("exit code %d; want 0\n%s", code, out)
 	}
 }

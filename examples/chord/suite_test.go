@@ -16,7 +16,7 @@ func TestOriginalBreaks(t *testing.T) {
 		t.Skip("it searches for a known bug")
 	}
 	t.Parallel()
-	out, _ := exec.CommandContext(t.Context(), "go", "run", ".", "coordinator", "run", "--runner", "sim", "--fast",
+	out, _ := exec.CommandContext(t.Context(), "go", "run", ".", "coordinator", "run",
 		"--until-failure", "--repeat", "100", "original.lab").CombinedOutput()
 	if !regexp.MustCompile(`one-ring is broken: `).Match(out) {
 		t.Errorf("want a broken ring in\n%s", out)

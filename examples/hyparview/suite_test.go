@@ -17,7 +17,7 @@ import (
 func study(t *testing.T, args string) func(measure string, point ...string) float64 {
 	t.Helper()
 	dir := t.TempDir()
-	command := append(strings.Fields("run . coordinator study --fast --runs 1 "+args), "--report", dir)
+	command := append(strings.Fields("run . coordinator study --runs 1 "+args), "--report", dir)
 	if out, err := exec.CommandContext(t.Context(), "go", command...).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
@@ -57,7 +57,7 @@ func TestTreeSavesCopies(t *testing.T) {
 // 3.85, a clustering of 0.012, and 5 or 6 hops to the last peer.
 func TestPapers(t *testing.T) {
 	t.Parallel()
-	command := strings.Fields("run . coordinator run --fast papers.lab")
+	command := strings.Fields("run . coordinator run papers.lab")
 	for param := range strings.FieldsSeq("n=300 half=150 path_from=3.7 path_to=4 clustering=0.03 hops_from=4 hops_to=7") {
 		command = append(command, "--set", param)
 	}
@@ -74,14 +74,14 @@ func TestChurn(t *testing.T) {
 	}
 }
 
-// TestServiceFaults runs soak.lab without its sockets, which --fast cannot count.
+// TestServiceFaults runs soak.lab without its sockets, which one process cannot count.
 func TestServiceFaults(t *testing.T) {
 	t.Parallel()
 	soak, err := os.ReadFile("soak.lab")
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), "go", strings.Fields("run . coordinator run --fast --seed 1 outages.lab -")...)
+	cmd := exec.CommandContext(t.Context(), "go", strings.Fields("run . coordinator run --seed 1 outages.lab -")...)
 	cmd.Stdin = bytes.NewReader(regexp.MustCompile(`.*measure sockets.*`).ReplaceAll(soak, nil))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)

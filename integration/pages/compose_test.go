@@ -38,7 +38,8 @@ func composeReader(t *testing.T, programs ...string) *reader {
 func TestCompose(t *testing.T) {
 	t.Parallel()
 	const python = "/usr/bin/python3"
-	r := composeReader(t, python)
+	need.Programs(t, python)
+	r := composeReader(t)
 	testimage.Write(t, filepath.Join(r.dir, "image.tar"), pythonImage(t, python))
 	page := strings.ReplaceAll(testfile.Read(t, "../../docs/compose.md"), "image: ", "image: ./image.tar # ")
 	r.follow(testfile.Temp(t, "compose.md", page), r.console)

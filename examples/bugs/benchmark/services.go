@@ -85,10 +85,10 @@ func (b *benchmark) checkFixedServices(ctx context.Context, out io.Writer, names
 	return verdict
 }
 
-// serviceArgs returns the arguments of a search. Only --fast can simulate Python and Redis.
+// serviceArgs returns the arguments of a search.
 func serviceArgs(name, bug string) []string {
 	return []string{
-		"services/" + name + ".lab", "--fast",
+		"services/" + name + ".lab",
 		"--jobs", "1", "--shrink", "0", "--until-failure", "--set", "bug=" + bug,
 	}
 }

@@ -35,7 +35,7 @@ func coordinator(tb testing.TB, args ...string) {
 func onPeerlab(tb testing.TB, peers, mbit int) spread {
 	tb.Helper()
 	dir := tb.TempDir()
-	args := fmt.Sprintf("study spread.lab --fast --runs 1 --set n=%d --vary mbit=%d --report", peers, mbit)
+	args := fmt.Sprintf("study spread.lab --runs 1 --set n=%d --vary mbit=%d --report", peers, mbit)
 	coordinator(tb, append(strings.Fields(args), dir)...)
 	text := must(os.ReadFile(filepath.Join(dir, "study.csv")))
 	rows := must(csv.NewReader(strings.NewReader(string(text))).ReadAll())
@@ -57,5 +57,5 @@ func TestLikeSimnet(t *testing.T) {
 }
 
 func TestHost(t *testing.T) {
-	coordinator(t, "run", "--runner", "sim", "--fast", "testdata/host.lab")
+	coordinator(t, "run", "testdata/host.lab")
 }
