@@ -40,8 +40,9 @@ func (p *parser) neverSet(col int, name string) error {
 	if near != "" && near != name && near != words.Index {
 		return words.ErrorAt(col, "", "unknown variable $%s; did you mean $%s?", name, near)
 	}
-	return words.ErrorAt(col, "",
-		"unknown variable $%s: name it before the \"=\" and pass it as an argument, or assign it in a step; for literal text, write '$%[1]s'", name)
+	const text = `unknown variable $%s: name it before the "=" and pass it as an argument, ` +
+		`or assign it in a step; for literal text, write '$%[1]s'`
+	return words.ErrorAt(col, "", text, name)
 }
 
 var scriptFlag = regexp.MustCompile(`^-[a-z]*[ce]$`)
