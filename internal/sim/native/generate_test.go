@@ -103,14 +103,7 @@ const pageHead = `# System calls
 [Native machines](../simulation.md#native-machines) have these system calls and socket options.
 A failed run names each other call, flag, option or control message that a program has used, the latest first.
 Those of a successful start appear only in the report, and with -v.
-
-These differences are general:
-
-- Permissions are not enforced, and there are no pseudo-terminals.
-- A file has no birth time. Neither a read nor a write through a mapping changes its times.
-- Loopback takes 10 µs, and TCP has no TIME_WAIT. A former listener can connect, and a disconnected socket can listen.
-- Process IDs are never reused, except for process 1 of an image.
-- A thread that [counts in a loop](../limits.md#unmodified-programs) is never preempted.
+The simulation also has [general limits](../limits.md).
 `
 
 // supportTexts introduces the names of each kind of support. Those with a limit are listed by limit.

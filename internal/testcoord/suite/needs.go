@@ -26,7 +26,7 @@ func init() {
 		},
 		table: "header", rows: []docRow{
 			{NeedsPowerCuts, "rejects runners where a kill is not a [power loss](faults.md#kills)"},
-			{NeedsMachines, "gives each peer its own process, sockets and disk, also [with `--fast`](simulation.md#engines)"},
+			{NeedsMachines, "gives each peer its own process, sockets and disk, also [in the simulation](simulation.md#engines)"},
 			{NeedsImages, "is [implied by the edition](reference/editions.md#without-needs-images)"},
 		},
 	}
