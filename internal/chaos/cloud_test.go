@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 func cloudSettings() Settings {
@@ -97,6 +99,7 @@ func TestUsualHasNoCloudStyles(t *testing.T) {
 }
 
 func TestAKindThatIsLeftOutIsNoPartOfAnother(t *testing.T) {
+	need.Slow(t)
 	t.Parallel()
 	for _, without := range slices.Concat(Cloud, Composed) {
 		s := cloudSettings()

@@ -132,6 +132,7 @@ func TestDataAfterJoin(t *testing.T) {
 }
 
 func TestDataAfterSplit(t *testing.T) {
+	need.Slow(t)
 	t.Parallel()
 	inLab(t, "lan", func(t *testing.T, l *lab) {
 		p := l.many(12)

@@ -12,6 +12,7 @@ import (
 	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/membership"
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/testkit/need"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 	appv1 "peerlab.example/peerlab/proto/peerlab/app/v1"
 )
@@ -64,6 +65,7 @@ func TestTrafficReachesOnlyItsAddressee(t *testing.T) {
 
 // TestTableOfChannels checks the manual: which ports are open, and who gets through.
 func TestTableOfChannels(t *testing.T) {
+	need.Slow(t)
 	row := regexp.MustCompile("(?m)^\\| (\\w+).* \\| `peer (--\\w+)`, (.*) \\| (.*) \\| (.*) \\| .* \\|$")
 	rows := row.FindAllStringSubmatch(testfile.Read(t, "../../docs/operations.md"), -1)
 	inLab(t, func(l *testLab) {

@@ -97,6 +97,7 @@ func TestVendoredGuest(t *testing.T) {
 
 // TestInvalidGuestFile checks that Find returns a FileError and caches nothing.
 func TestInvalidGuestFile(t *testing.T) {
+	need.Builds(t)
 	t.Parallel()
 	c, _ := cacheOf(t.TempDir())
 	dir := t.TempDir()

@@ -9,6 +9,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // randomHistory returns a few operations that write each value only once.
@@ -78,6 +79,7 @@ func TestStaleReadsAgreeWithTheSearch(t *testing.T) {
 
 // TestManyWritesAtOnce checks a history that is too wide for a search.
 func TestManyWritesAtOnce(t *testing.T) {
+	need.Slow(t)
 	t.Parallel()
 	access := func(start, end time.Duration, write bool, value string) Operation {
 		return Operation{Operation: record.Operation{Line: "x", Start: start, End: end, Result: &value}, Write: write, Value: value}

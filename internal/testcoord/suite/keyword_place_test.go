@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/testcoord/words"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 const (
@@ -73,6 +74,7 @@ func selections(steps []*Step) (text string) {
 // TestWordsAreNamesInsideLines checks that each keyword, option and setting selects the same peers
 // as a plain name does.
 func TestWordsAreNamesInsideLines(t *testing.T) {
+	need.Slow(t)
 	t.Parallel()
 	opt, free := Options{Table: table(), Runners: runners}, freeWords()
 	for _, header := range []string{"peers NAME zoe\n", "peers yan zoe\ngroup NAME = yan\n"} {

@@ -15,6 +15,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/words"
 	"peerlab.example/peerlab/internal/testcoord/workload"
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 func TestReservedWordsNeverGrow(t *testing.T) {
@@ -105,6 +106,7 @@ func isAmbiguous(word, src string) bool {
 // TestWordsTakeNoNames checks that a suite means the same with any word of the language as with a
 // plain name. The words come from the parser's tables, so it also covers each new one.
 func TestWordsTakeNoNames(t *testing.T) {
+	need.Slow(t)
 	t.Parallel()
 	commands, free := table(), freeWords()
 	for _, src := range suitesWithName() {

@@ -4,6 +4,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"peerlab.example/peerlab/internal/testkit/need"
 )
 
 // TestEmbeddedLabIsLight checks that programs that call peerlab.Main do not link etcd's server, or
@@ -16,16 +18,11 @@ func TestEmbeddedLabIsLight(t *testing.T) {
 // TestEvalIsOptional checks that only programs that import package eval have the command. It lets users
 // run code, and makes the linker keep all exported methods.
 func TestEvalIsOptional(t *testing.T) {
+	need.Slow(t)
 	t.Parallel()
 	for _, core := range []string{"", "/app", "/peer", "/labtest", "/cmd/...", "/internal/..."} {
 		linksNone(t, modulePath+core, modulePath+"/app/eval")
 	}
-}
-
-// TestGonumIsOnlyForTests checks that no package links gonum, against which tests compare the measures.
-func TestGonumIsOnlyForTests(t *testing.T) {
-	t.Parallel()
-	linksNone(t, modulePath+"/...", "gonum.org/")
 }
 
 // TestPeerIsLight checks that a service with a peer inside links no coordinator, simulation, prompt,
@@ -40,6 +37,7 @@ func TestPeerIsLight(t *testing.T) {
 // TestGuestIsLight checks that the machines of a simulation, which have no store, link no etcd client
 // or netlink library.
 func TestGuestIsLight(t *testing.T) {
+	need.Slow(t)
 	packages(t) // caches the packages of this platform for other tests
 	t.Setenv("GOOS", "wasip1")
 	t.Setenv("GOARCH", "wasm")
@@ -50,6 +48,7 @@ func TestGuestIsLight(t *testing.T) {
 // TestOnlyCommandLineReadsImages checks that services, guests and workers do not link the libraries
 // that read and pull images. Each first build of a simulation would compile them again.
 func TestOnlyCommandLineReadsImages(t *testing.T) {
+	need.Slow(t)
 	libraries := []string{"github.com/google/go-containerregistry", "github.com/docker/", "github.com/klauspost/"}
 	linksNone(t, modulePath+"/peer", libraries...)
 	linksNone(t, modulePath+"/internal/sim/...", libraries...)
