@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -101,16 +102,20 @@ func TestMixChecksEachCase(t *testing.T) {
 // The period of a loss selects the faults that a failure shows, and the time of its replay.
 func TestMixDatesALostObject(t *testing.T) {
 	t.Parallel()
-	const steps = mixHead + " concurrency 1 / id = list / expect get $KEY / end"
+	const steps = mixHead + " concurrency 1 / id = list / expect get $KEY output = 1 / end"
+	const lostAt = 10 * time.Second // while the check is repeated
+	began := sync.OnceValue(time.Now)
 	_, r := runMix(t, steps, func(r request) (any, error) {
-		switch {
+		switch age := time.Since(began()); {
 		case r.n == 1:
 			_, _ = taking(time.Second)(r)
 			return busy(r)
-		case r.name == "get" && r.args[0] == "1000000":
-			return withStatus(404)(r)
+		case r.name != "get" || r.args[0] != "1000000":
+			return "1", nil
+		case age < lostAt:
+			return "wrong", nil
 		}
-		return "1", nil
+		return withStatus(404)(r)
 	})
 	failure := r.Failures()[0]
 	loss, requests := failure.Evidence.Loss, failure.Evidence.Operations
@@ -120,9 +125,8 @@ func TestMixDatesALostObject(t *testing.T) {
 	if created := requests[1].Start; loss.From != created {
 		t.Errorf("the loss begins at %v, want the attempt that succeeded, at %v", loss.From, created)
 	}
-	const loadEnds, recovery = 3 * time.Second, 20 * time.Second
-	if lastCheck := requests[2].Start; loss.To < loadEnds || loss.To > lastCheck-recovery/2 {
-		t.Errorf("the loss ends at %v, want the first check, long before the last one at %v", loss.To, lastCheck)
+	if late := loss.To - requests[0].Start - lostAt; late < 0 || late > time.Second {
+		t.Errorf("the loss ends at %v, want the first check after %v", loss.To, lostAt)
 	}
 }
 

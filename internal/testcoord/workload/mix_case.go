@@ -37,7 +37,7 @@ type mixRequest struct {
 	line  *MixLine
 	wrong error // what is wrong with the answer to a check
 
-	failingSince time.Duration // for a check that was repeated, when its first attempt returned
+	missingSince time.Duration // for a check that finds nothing, since when its attempts have said so
 }
 
 func (r *mixRun) newCase() *mixCase {

@@ -113,15 +113,18 @@ func (r *mixRun) retryCheck(ctx context.Context, q *mixRequest, since time.Durat
 	if !q.answered() {
 		since = q.Start
 	}
-	first := q
+	q.missingSince = q.returnedAt
 	r.retryWithPauses(ctx, since, seriesPause, func() (done bool) {
 		// An error must not hide an earlier wrong answer.
 		if again := r.send(ctx, q.of, q.line, q.Peer); again.answered() || !q.answered() {
+			again.missingSince = again.returnedAt
+			if r.findsNothing(q) {
+				again.missingSince = q.missingSince
+			}
 			q = again
 		}
 		return r.holds(q)
 	})
-	q.failingSince = first.returnedAt
 	return q
 }
 

@@ -50,7 +50,7 @@ func (r *mixRun) failedCheckVerdict(q *mixRequest) record.Verdict {
 	v = r.withCase(v, q)
 	created := slices.IndexFunc(q.of.requests, (*mixRequest).Passed)
 	if v.Result == record.CheckViolated && created >= 0 && r.findsNothing(q) {
-		v.Evidence.Loss = &record.Loss{From: q.of.requests[created].Start, To: q.failingSince}
+		v.Evidence.Loss = &record.Loss{From: q.of.requests[created].Start, To: q.missingSince}
 	}
 	return v
 }
